@@ -4,8 +4,8 @@ package import GridIdentity
 
 /// Goes through all keys of a store.
 ///
-/// A place says how much is done: of one shard after the other, and within a shard in the order of ``ScanCursor``. So a key that is
-/// ahead of a place stays ahead of it. In a large shard several buckets may have the same place, and are reported together.
+/// A place says how much is done: of one index table after the other, and within a table in the order of ``ScanCursor``. So a key that is
+/// ahead of a place stays ahead of it. In a large table several buckets may have the same place, and are reported together.
 package struct KeyListing {
     /// How many places there are, as a binary logarithm.
     ///
@@ -27,19 +27,24 @@ package struct KeyListing {
         in part: SlotPart, from place: Int = 0, bucketLimit: Int = .max, at now: WallTime,
         _ body: (_ key: Span<UInt8>, _ slot: KeySlot) -> Bool
     ) -> Int? {
-        let shards = shards(of: part)
-        let bitCount = Self.placeBitCount - shards.count.trailingZeroBitCount
+        let tableCount = store.settings.tableCount
+        let count = max(1, tableCount / part.count)
+        let bitCount = Self.placeBitCount - count.trailingZeroBitCount
         var index = place >> bitCount
         var cursor = ScanCursor(reversedHash: UInt64(place) << UInt64(UInt64.bitWidth - bitCount))
         var visitedCount = 0
         var goesOn = true
-        while index < shards.count {
+        while index < count {
             let isPlace = cursor.reversedHash << UInt64(bitCount) == 0
             if isPlace, !goesOn || visitedCount >= bucketLimit {
                 return index << bitCount | Int(cursor.reversedHash >> UInt64(UInt64.bitWidth - bitCount))
             }
-            let next = shards[index].withLock { _ in
-                shards[index].directory.visitBucket(at: cursor, hiding: store.shared.fences) { entry, _ in
+            let number = (part.index + index * part.count) % tableCount
+            let shard = store.shard(of: KeySlot(index: UInt16(number)))
+            let next = shard.withLock { _ in
+                IndexScan(ofTable: number, in: shard.directory).visitBucket(
+                    at: cursor, hiding: store.shared.fences
+                ) { entry in
                     let slot = KeySlot(index: entry.slotIndex)
                     guard part.contains(slot), entry.isLive(at: now),
                         !entry.isInvalidated(by: store.shared.tags)
@@ -65,13 +70,5 @@ package struct KeyListing {
             }
         }
         return found.isEmpty ? nil : found[Int((draw >> 32) % UInt64(found.count))]
-    }
-
-    /// The shards that have slots of a part.
-    private func shards(of part: SlotPart) -> [LockedShard] {
-        let shards = store.shards
-        return stride(from: part.index & (shards.count - 1), to: shards.count, by: part.count).map {
-            shards[$0]
-        }
     }
 }

@@ -7,19 +7,16 @@ package import GridVersioning
 /// All of it is as of a cut-off: what is over by then is left out, because each node forgets it at a moment of its own. Take
 /// one some seconds ahead of all clocks.
 extension ShardedStore {
-    /// Begins to keep digests, shard by shard, until `entryBudget` entries were looked at; returns whether all shards
-    /// have them.
-    package func prepareDigests(entryBudget: Int = 100_000, at now: WallTime) -> Bool {
-        var visitedCount = 0
-        for shard in shards {
-            guard visitedCount <= entryBudget else { return false }
-            visitedCount += shard.withLock { state in
-                guard !state.table.digests.isKept else { return 0 }
-                state.beginDigests(at: now)
-                return state.table.index.count
+    /// Begins to keep digests, or goes on adding up what is held for about `entryBudget` entries; returns whether that is done.
+    package func prepareDigests(entryBudget: Int = 4_096, at now: WallTime) -> Bool {
+        var rest = entryBudget
+        return shards.allSatisfy { shard in
+            shard.withLock { state in
+                if !state.table.digests.isKept { state.beginDigests(at: now) }
+                rest -= state.table.continueDigests(budget: rest)
+                return state.table.digests.isComplete
             }
         }
-        return true
     }
 
     /// The digests of all slots: sums over the values that have not expired by `cutoff`.
@@ -34,7 +31,8 @@ extension ShardedStore {
         var evicting = SlotSet()
         for (index, shard) in shards.enumerated() {
             shard.withLock { state in
-                precondition(state.table.digests.isKept, "digests were asked for before they were prepared")
+                precondition(
+                    state.table.digests.isComplete, "digests were asked for before they were prepared")
                 state.table.digests.addSums(asOf: cutoff, to: &sums)
                 state.table.digests.addEvicting(shardIndex: index, to: &evicting)
             }
@@ -47,7 +45,7 @@ extension ShardedStore {
     /// Tombstones and expired values are among them until they may be forgotten at `cutoff`: who holds an older value has to
     /// learn of them.
     ///
-    /// - Complexity: O(entries of the shard), without touching most of them.
+    /// - Complexity: O(n log n) in the entries of the slot.
     package func keyVersions(of slot: KeySlot, asOf cutoff: WallTime, limit: Int) -> [KeyVersion]? {
         shard(of: slot).keyVersions(of: slot, asOf: cutoff, limit: limit, hiding: shared.fences)
     }
@@ -93,9 +91,11 @@ extension LockedShard {
         while let position = cursor {
             guard versions.count <= limit else { return nil }
             cursor = withLock { shard in
-                shard.table.directory.scan(slotIndex: slot.index, from: position, hiding: fences) {
-                    entry, _ in
-                    if shard.table.isRemembered(entry, at: cutoff) { versions.append(entry.keyVersion) }
+                IndexScan(of: slot, in: directory).step(from: position, hiding: fences) { entry, _ in
+                    if entry.slotIndex == slot.index, shard.table.isRemembered(entry, at: cutoff) {
+                        versions.append(entry.keyVersion)
+                    }
+                    return true
                 }
             }
         }

@@ -69,26 +69,32 @@ extension ShardedStore {
     /// Calls `body` with each entry of `slot` as it is replicated, tombstones and expired entries included.
     ///
     /// Entries that are there from the first call to the last are reported at least once, even while others
-    /// are written; an entry may be reported twice. One call stops when `limit` entries were reported, but not within
-    /// a bucket of the index, and after about a thousand buckets in any case, so a call may report nothing.
+    /// are written; an entry may be reported twice. One call stops when `limit` entries or `byteLimit` bytes were reported, but not
+    /// within a bucket of the index, and after a few microseconds in any case, so a call may report nothing.
     ///
-    /// - Returns: where to go on, or `nil` when the slot is finished.
+    /// - Returns: where to go on, or `nil` when the slot is finished, or the `end` is reached.
     /// - Precondition: `limit` is positive.
     package func scan(
-        slot: KeySlot, from cursor: ScanCursor = .start, limit: Int,
+        slot: KeySlot, from cursor: ScanCursor = .start, to end: ScanCursor? = nil, limit: Int = .max,
+        byteLimit: Int = .max,
         extent: (_ key: Span<UInt8>, Version) -> CollectionExtent = { _, _ in .whole },
         _ body: (_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>) -> Void
     ) -> ScanCursor? {
         precondition(limit > 0, "a scan of \(limit) entries")
         let shard = shard(of: slot)
+        var (count, byteCount) = (0, 0)
         return shard.withLock { _ in
-            shard.directory.scan(slotIndex: slot.index, from: cursor, limit: limit, hiding: shared.fences) {
+            IndexScan(of: slot, in: shard.directory).step(from: cursor, to: end, hiding: shared.fences) {
                 entry, _ in
+                guard entry.slotIndex == slot.index else { return true }
                 // The key stays in place while the shard is locked.
                 let extent = entry.isCollection ? extent(unsafe entry.keyBytes.span, entry.version) : .whole
                 entry.visitPortableForm(settings.dictionary, shared.tags, extent: extent) {
+                    byteCount += Entry.headerByteCount + entry.keyByteCount + $1.count
                     body(unsafe entry.keyBytes.span, $0, $1)
                 }
+                count += 1
+                return count < limit && byteCount < byteLimit
             }
         }
     }

@@ -47,21 +47,16 @@ extension ShardedStore {
         while memory.pool.giveBack() {}
     }
 
-    /// Forgets every entry of these slots that was stamped before `bound`, tombstones included.
+    /// Forgets every entry of these slots, or those that were stamped before `bound`, tombstones included.
     ///
-    /// - Complexity: O(n), one shard at a time.
-    package func removeAll(in slots: SlotSet, stampedBefore bound: WallTime) {
-        for shard in shards { shard.withLock { $0.table.removeAll(in: slots, stampedBefore: bound) } }
-    }
-
-    /// Forgets the entries of one slot, tombstones included.
-    ///
-    /// Writes to the slot that come meanwhile may or may not survive.
-    package func remove(slot: KeySlot) {
-        var cursor: ScanCursor? = .start
-        while let position = cursor {
-            cursor = shard(of: slot).withLock { $0.table.remove(slotIndex: slot.index, from: position) }
+    /// - Complexity: O(entries of the slots); no lock is held for long.
+    package func removeAll(in slots: SlotSet, stampedBefore bound: WallTime? = nil) {
+        guard !isEmpty else { return }
+        for slot in slots.sorted {
+            var removal = SlotRemoval(of: slot, stampedBefore: bound)
+            while !removal.isOver { removal.step(in: self) }
         }
+        for shard in shards { shard.withLock { $0.table.reclaimAll() } }
     }
 
     /// How many entries have a value, those included that have expired but were not swept yet.

@@ -30,8 +30,10 @@ package final class ShardedStore: Sendable {
         self.configuration = configuration
         self.settings = settings
         let pool = MemoryPool()
+        let tables = FixedTable(count: settings.tableCount) { _ in TableParts(memory: pool) }
         let directories = FixedTable(count: settings.shardCount) { _ in
-            DirectoryParts(pageByteCount: settings.pageByteCount, memory: pool)
+            // The reader keeps both.
+            unsafe DirectoryParts(settings, tables: tables.pointer(to: 0), memory: pool)
         }
         let shared = SharedLedgers(horizon: DeletionHorizon(gracePeriod: configuration.tombstoneGracePeriod))
         let states = FixedTable(count: settings.shardCount) { number in
@@ -45,7 +47,7 @@ package final class ShardedStore: Sendable {
                 state: states.pointer(to: number))
         }
         self.shared = shared
-        reader = StoreReader(directories, of: shards, settings, shared)
+        reader = StoreReader(directories, tables, of: shards, settings, shared)
         memory = MemoryLimit(
             configuration.memoryLimitInBytes, shards: shards, reserve: shared.reserve, pool: pool)
         self.states = states

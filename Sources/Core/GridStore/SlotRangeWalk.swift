@@ -1,15 +1,11 @@
 package import GridIdentity
 
-/// Goes through the entries of some neighbouring slots with one walk through the index of each shard, however many slots they are.
+/// Goes through the entries of some neighbouring slots with one walk through each of their index tables.
 package struct SlotRangeWalk: Sendable {
-    /// How many buckets one step looks at, at most: bounds the time under the lock.
-    private static let bucketCount = 256
-
     private let store: ShardedStore
     private let slots: SlotSet
-    private let tag: UInt8
-    /// The shards that are left, the present one last.
-    private var shardNumbers: [Int]
+    /// One slot of each table that is left, the present one last.
+    private var rest: [KeySlot]
     private var cursor = ScanCursor.start
 
     /// - Precondition: the slots lie within one sixteenth of all.
@@ -18,19 +14,18 @@ package struct SlotRangeWalk: Sendable {
         let tag = KeyFingerprint.slotBits(of: sorted.first?.index ?? 0)
         precondition(
             sorted.allSatisfy { KeyFingerprint.slotBits(of: $0.index) == tag }, "the slots are too far apart")
-        var isNeeded = [Bool](repeating: false, count: store.shardCount)
-        for slot in sorted { isNeeded[store.settings.shardNumber(ofSlot: slot.index)] = true }
+        var isTaken = [Bool](repeating: false, count: store.settings.tableCount)
+        let firsts = sorted.filter {
+            !exchange(&isTaken[Int($0.index) % store.settings.tableCount], with: true)
+        }
         self.store = store
         self.slots = slots
-        self.tag = tag
         // Walks through neighbouring ranges begin far apart, or each would wait for the other's lock at every shard.
-        let first = Int(sorted.first?.index ?? 0) / 256 * (store.shardCount * 3 / 8 + 1)
-        shardNumbers = isNeeded.indices.reversed().map { ($0 + first) % isNeeded.count }.filter {
-            isNeeded[$0]
-        }
+        let offset = Int(sorted.first?.index ?? 0) / 256 * (store.shardCount * 3 / 8 + 1)
+        rest = firsts.indices.reversed().map { firsts[($0 + offset) % firsts.count] }
     }
 
-    package var isOver: Bool { shardNumbers.isEmpty }
+    package var isOver: Bool { rest.isEmpty }
 
     /// Calls `body` with some more entries as they are replicated, tombstones and expired ones included.
     ///
@@ -39,36 +34,23 @@ package struct SlotRangeWalk: Sendable {
     package mutating func step(
         byteLimit: Int, _ body: (_ key: Span<UInt8>, KeySlot, EntryMetadata, _ stored: Span<UInt8>) -> Void
     ) {
-        guard let number = shardNumbers.last else { return }
-        let (store, slots, tag, shard) = (store, slots, tag, store.shards[number])
-        var (next, byteCount) = (Optional(cursor), 0)
-        var found: [(entry: Entry, bucket: ScanCursor)] = []
-        found.reserveCapacity(Self.bucketCount)
-        shard.withLock { _ in
-            // All entries are asked for before the first is read, so that their cache misses overlap.
-            for _ in 0..<Self.bucketCount {
-                guard let bucket = next else { break }
-                next = shard.directory.visitBucket(
-                    at: bucket, tag: tag, mask: KeyFingerprint.slotMask, hiding: store.shared.fences
-                ) { entry, _ in
-                    entry.prefetch()
-                    found.append((entry, bucket))
-                }
-            }
-            found.removeAll { !slots.contains(KeySlot(index: $0.entry.slotIndex)) }
-            for (entry, _) in found { entry.prefetchRest() }
-            for (index, (entry, bucket)) in found.enumerated() {
-                if byteCount >= byteLimit, index > 0, found[index - 1].bucket != bucket {
-                    return next = bucket
-                }
+        guard let first = rest.last else { return }
+        let (store, slots, cursor, shard) = (store, slots, cursor, store.shard(of: first))
+        var byteCount = 0
+        let next = shard.withLock { _ in
+            IndexScan(of: first, in: shard.directory).step(from: cursor, hiding: store.shared.fences) {
+                entry, _ in
+                let slot = KeySlot(index: entry.slotIndex)
+                guard slots.contains(slot) else { return true }
                 byteCount += entry.byteCount
                 // The key stays in place while the shard is locked.
                 entry.visitPortableForm(store.settings.dictionary, store.shared.tags) {
-                    body(unsafe entry.keyBytes.span, KeySlot(index: entry.slotIndex), $0, $1)
+                    body(unsafe entry.keyBytes.span, slot, $0, $1)
                 }
+                return byteCount < byteLimit
             }
         }
-        cursor = next ?? .start
-        if next == nil { shardNumbers.removeLast() }
+        self.cursor = next ?? .start
+        if next == nil { rest.removeLast() }
     }
 }

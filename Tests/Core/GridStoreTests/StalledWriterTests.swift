@@ -11,14 +11,15 @@ struct StalledWriterTests {
         arguments: [7, 56, 448])
     func split(keyCount: Int) throws {
         let store = makeStore(shardCount: 1)
-        let keys = (0..<keyCount).map { bytes("key-\($0)") }
+        let keys = (0..<keyCount).map { bytes("{a}key-\($0)") }
         for key in keys { try store.put(key, key, version(0)) }
 
         // A read that asked for the lock would end the process, because this thread has it.
         let answers = store.shards[0].withLock { shard in
             var answers: [Bool] = []
-            shard.table.splitBucket { entry in
-                answers.append(keys.allSatisfy { store.get($0) == $0 } && store.get(bytes("absent")) == nil)
+            shard.table.splitBucket(near: slot(of: keys[0]).index) { entry in
+                answers.append(
+                    keys.allSatisfy { store.get($0) == $0 } && store.get(bytes("{a}absent")) == nil)
                 return store.settings.hasher.hash(entry.keyBytes.span)
             }
             return answers

@@ -32,7 +32,7 @@ extension EntryTable {
         let value = [UInt8](repeating: 1, count: 200)
         for key in numbers.map({ bytes("key \($0)") }) {
             let byteCount = Entry.byteCount(keyByteCount: key.count, storedByteCount: 200, encoding: .raw)
-            guard evictor.prepareIndex(at: start, &self),
+            guard evictor.prepareIndex(forSlot: slot(of: key).index, at: start, &self),
                 let place = evictor.allocate(byteCount: byteCount, at: start, &self)
             else {
                 Issue.record("there is no room")
@@ -64,7 +64,7 @@ struct EntryTableTests {
             let (homeCount, pageByteCount) = (
                 table.index.homeCount, table.arena.byteCount - table.arena.tableByteCount
             )
-            #expect([grownCount, homeCount, pageByteCount] == [143, 1, 0])
+            #expect([grownCount, homeCount, pageByteCount] == [144, 2, 0])
         }
     }
 
@@ -73,6 +73,7 @@ struct EntryTableTests {
         withTable { table, evictor in
             table.add(0..<2, &evictor)
             table.beginDigests(evictedStamp: 0)
+            _ = table.continueDigests(budget: .max)
 
             if let old = table.location(0) { _ = table.turnIntoTombstone(old.entry, at: old.reference) }
 

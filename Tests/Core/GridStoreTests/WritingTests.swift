@@ -267,7 +267,7 @@ struct WritingTests {
         for number in 0..<5_000 { try store.put(bytes("v"), bytes("{\(number % 5)}\(number)"), version(0)) }
         let emptyByteCount = makeStore(shardCount: 1).statistics.accountedByteCount
 
-        store.remove(slot: slot(of: bytes("{2}")))
+        store.removeAll(in: SlotSet([slot(of: bytes("{2}"))]))
         store.checkInvariants()
         #expect(store.liveEntryCount == 4_000)
         #expect(store.entries(of: slot(of: bytes("{2}")), limit: 10) == [])

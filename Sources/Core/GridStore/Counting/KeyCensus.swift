@@ -16,25 +16,10 @@ package struct KeyCensus {
 
     /// How many values of key space 0 are in `slots`.
     ///
-    /// - Complexity: O(slots); O(entries) at the first call, and between a flush and its sweep.
+    /// - Complexity: O(slots).
     package func entryCount(in slots: SlotSet) -> Int {
-        store.shards.indices.reduce(0) { sum, index in
-            sum
-                + store.shards[index].withLock { shard in
-                    if !shard.table.slotCounts.isKept { shard.table.beginSlotCounts() }
-                    return shard.table.slotCounts.sum(of: slots, shardIndex: index)
-                        - Self.flushedCount(in: slots, of: shard.table)
-                }
+        store.shards.reduce(0) { sum, shard in
+            sum + shard.withLock { $0.table.slotCounts.sum(of: slots, shardIndex: shard.number) }
         }
-    }
-
-    private static func flushedCount(in slots: SlotSet, of table: borrowing EntryTable) -> Int {
-        guard table.directory.unsweptFence != 0 else { return 0 }
-        var (position, count) = (ArenaPosition(), 0)
-        while let (entry, _) = table.arena.nextEntry(from: &position) {
-            guard !entry.isTombstone, entry.keySpace == .zero, table.isFlushed(entry) else { continue }
-            if slots.contains(KeySlot(index: entry.slotIndex)) { count += 1 }
-        }
-        return count
     }
 }

@@ -1,32 +1,56 @@
 import GridIdentity
 
-/// How many values of key space 0 each slot of a shard has; nothing is kept until somebody asks.
+/// How many values of key space 0 each slot of a shard has.
+///
+/// Every key is counted when it comes and goes, and what is no such value is counted against that. So a write that replaces a plain
+/// value by another pays nothing.
 struct SlotCounts {
-    private var counts: [Int32] = []
-    private var shardBitCount = 0
-    private(set) var isKept = false
+    private var counts: [Int32]
+    /// How many of them are flushed and have not been swept; empty when none is.
+    private var flushedCounts: [Int32] = []
+    private let shardBitCount: Int
 
-    init() {}
-
-    /// Begins to keep counts; the caller then adds what is held already.
     init(shardCount: Int) {
         shardBitCount = shardCount.trailingZeroBitCount
         counts = [Int32](repeating: 0, count: KeySlot.count >> shardBitCount)
-        isKept = true
     }
 
-    mutating func add(_ entry: Entry, by sign: Int) {
-        guard !entry.isTombstone, entry.keySpace == .zero else { return }
-        counts[Int(entry.slotIndex) >> shardBitCount] += Int32(sign)
+    @inline(__always)
+    mutating func add(_ sign: Int, toSlot index: UInt16) {
+        counts[Int(index) &>> shardBitCount] &+= Int32(truncatingIfNeeded: sign)
     }
 
-    mutating func removeAll() { counts = counts.map { _ in 0 } }
+    /// All values count as flushed until the sweep knows better, as they do in the ``FenceLedger``.
+    mutating func beginFlush() { flushedCounts = counts }
+
+    mutating func noteSwept(inSlot index: UInt16) {
+        if !flushedCounts.isEmpty { flushedCounts[Int(index) >> shardBitCount] -= 1 }
+    }
+
+    mutating func endFlush() { flushedCounts = [] }
+
+    mutating func removeAll() { (counts, flushedCounts) = (counts.map { _ in 0 }, []) }
 
     /// The sum over those of `slots` that the shard has.
     func sum(of slots: SlotSet, shardIndex: Int) -> Int {
-        counts.enumerated().reduce(0) { sum, slot in
-            let isWanted = slots.contains(KeySlot(index: UInt16(slot.offset << shardBitCount | shardIndex)))
-            return isWanted ? sum + Int(slot.element) : sum
+        counts.indices.reduce(0) { sum, index in
+            guard slots.contains(KeySlot(index: UInt16(index << shardBitCount | shardIndex))) else {
+                return sum
+            }
+            return sum
+                + max(0, Int(counts[index] - (flushedCounts.isEmpty ? 0 : max(0, flushedCounts[index]))))
         }
     }
+
+    func checkInvariants(against arena: borrowing EntryArena) {
+        var (position, rest) = (ArenaPosition(), counts)
+        while let (entry, _) = arena.nextEntry(from: &position) {
+            if entry.isValueOfSpaceZero { rest[Int(entry.slotIndex) >> shardBitCount] -= 1 }
+        }
+        precondition(rest == Array(repeating: 0, count: rest.count), "the counts of the slots are wrong")
+    }
+}
+
+extension Entry {
+    var isValueOfSpaceZero: Bool { !isTombstone && keySpace == .zero }
 }

@@ -21,6 +21,9 @@ struct DigestLedger {
     private static let smallestCapacity = 64
 
     private(set) var isKept = false
+    /// The entries are in the sums whose references are below this; references ascend with their pages.
+    private var coveredBelow: UInt64 = 0
+    private var nextPageNumber = 0
     private var sums: [Sum] = []
     private var usedCount = 0
     /// For each slot of the shard the greatest stamp that was evicted from it, packed; zero if none was.
@@ -36,7 +39,34 @@ struct DigestLedger {
     /// The bytes allocated.
     var byteCount: Int { sums.count * MemoryLayout<Sum>.stride + evictedStamps.count * 8 }
 
-    /// Begins to keep sums; the caller then adds what is held already.
+    /// Whether all entries are in the sums.
+    var isComplete: Bool { coveredBelow == .max }
+
+    /// Whether the entry at a place is in the sums, or has to be added to them.
+    @inline(__always)
+    func covers(_ reference: EntryReference) -> Bool { UInt64(reference.rawValue) < coveredBelow }
+
+    /// Adds the entries of further pages, until `budget` entries were looked at; returns how many they were.
+    mutating func addPages(of arena: borrowing EntryArena, budget: Int) -> Int {
+        var count = 0
+        while !isComplete {
+            guard nextPageNumber < arena.pageCount else {
+                coveredBelow = .max
+                break
+            }
+            guard count < budget else { break }
+            var placeIndex = 0
+            while let (entry, _) = arena.nextEntry(inPage: nextPageNumber, from: &placeIndex) {
+                add(entry, by: 1)
+                count += 1
+            }
+            nextPageNumber += 1
+            coveredBelow = UInt64(nextPageNumber) << arena.directory.granuleBitCount
+        }
+        return count
+    }
+
+    /// Begins to keep sums; what is held already comes with ``addPages(of:budget:)``.
     ///
     /// `evictedStamp`: no later one has been evicted so far, or zero when nothing has.
     mutating func begin(evictedStamp: UInt64) {
@@ -52,6 +82,7 @@ struct DigestLedger {
         guard isKept else { return }
         isKept = false
         begin(evictedStamp: 0)
+        coveredBelow = .max
     }
 
     /// Adds an entry to the sum of its slot and period, or subtracts it, wrapping around.

@@ -17,7 +17,7 @@ package struct VersionPage: Hashable, Sendable {
     /// The same for the bytes of its keys.
     private static let keyByteCount = 64 << 10
     /// The same for steps of the scan that find nothing of the slot.
-    private static let emptyStepCount = 64
+    private static let emptyStepCount = 256
 
     package private(set) var items: [Item] = []
     /// Where the next page begins; `nil` after the last one.
@@ -33,14 +33,18 @@ package struct VersionPage: Hashable, Sendable {
         {
             let countBefore = items.count
             next = store.shard(of: slot).withLock { shard in
-                shard.table.directory.scan(
-                    slotIndex: slot.index, from: position, limit: 1, hiding: store.shared.fences
-                ) { entry, _ in
-                    guard shard.table.isRemembered(entry, at: cutoff) else { return }
+                IndexScan(of: slot, in: shard.table.directory).step(
+                    from: position, hiding: store.shared.fences
+                ) {
+                    entry, _ in
+                    guard entry.slotIndex == slot.index, shard.table.isRemembered(entry, at: cutoff) else {
+                        return true
+                    }
                     // The key stays in place while the shard is locked.
                     let key = [UInt8](copying: unsafe entry.keyBytes.span)
                     items.append(Item(key: key, version: entry.version))
                     byteCount += key.count
+                    return items.count < Self.keyCount && byteCount < Self.keyByteCount
                 }
             }
             if items.count == countBefore { emptyCount += 1 }

@@ -121,21 +121,22 @@ struct Evictor {
         return table.freePlace(byteCount: byteCount)
     }
 
-    /// Makes sure that one reference can be inserted, and if possible that one bucket can be split.
-    mutating func prepareIndex(at now: WallTime, _ table: inout EntryTable) -> Bool {
-        while table.index.availableOverflowCount < table.index.neededOverflowCount {
+    /// Makes sure that one reference of a slot can be inserted, and if possible that one bucket can be split.
+    mutating func prepareIndex(forSlot slot: UInt16, at now: WallTime, _ table: inout EntryTable) -> Bool {
+        let buckets = table.directory.table(ofSlot: slot)
+        while table.index.availableOverflowCount < table.index.neededOverflowCount(in: buckets) {
             guard !table.directory.overflows.addPage(budget: &table.budget) else { continue }
             guard secure(.bytes(table.directory.overflows.growthByteCount), at: now, &table) else {
                 return false
             }
         }
-        while table.index.homeCount == table.directory.homes.capacity {
-            guard !table.directory.homes.addPage(budget: &table.budget) else { break }
-            guard secure(.bytes(table.directory.homes.growthByteCount), at: now, &table) else {
-                return table.index.homeCount > 0
+        while buckets.homeCount == buckets.homes.capacity {
+            guard !table.addHomePage(to: buckets) else { break }
+            guard secure(.bytes(buckets.homes.growthByteCount), at: now, &table) else {
+                return buckets.homeCount > 0
             }
         }
-        table.openIndex()
+        table.index.open(buckets)
         return true
     }
 
@@ -454,8 +455,8 @@ struct Evictor {
     }
 
     /// A fence has risen to `stamp`.
-    mutating func beginFlush(upTo stamp: HybridTimestamp, _ table: inout EntryTable) {
-        table.beginFlush(upTo: stamp)
+    mutating func beginFlush(upTo stamp: HybridTimestamp, ofSpaceZero: Bool, _ table: inout EntryTable) {
+        table.beginFlush(upTo: stamp, ofSpaceZero: ofSpaceZero)
         flushedPageNumber = 0
     }
 

@@ -28,7 +28,10 @@ extension ShardedStore {
             for (space, (stamp, _)) in rising {
                 shared.fences.raise(space, to: stamp, heldCount: heldUsage(of: space).entryCount)
             }
-            for shard in shards { shard.withLock { $0.beginFlush(upTo: raised.latest) } }
+            let ofSpaceZero = rising.contains { $0.0 == .zero }
+            for shard in shards {
+                shard.withLock { $0.beginFlush(upTo: raised.latest, ofSpaceZero: ofSpaceZero) }
+            }
             return true
         }
     }

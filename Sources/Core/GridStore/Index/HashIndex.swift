@@ -1,13 +1,11 @@
-import Synchronization
-
-/// Finds entries by the hash of their key.
+/// Finds the entries of a shard by the hash of their key, in one ``IndexTable`` for every few slots.
 ///
-/// It is a linear hash table: when the mean bucket exceeds ``meanLaneCount`` references, one more bucket is split, in
+/// Each is a linear hash table: when its mean bucket exceeds ``meanLaneCount`` references, one more bucket is split, in
 /// numerical order. So it grows by one bucket at a time, with no moment at which everything is moved, and its
-/// size stays proportional to what it holds. Buckets that are full before their turn get overflow buckets. When
-/// less than half of that is left, buckets are merged in the opposite order.
+/// size stays proportional to what it holds. Buckets that are full before their turn get overflow buckets, which all tables share.
+/// When less than half of that is left, buckets are merged in the opposite order.
 ///
-/// The buckets themselves belong to the directory, where readers find them.
+/// The buckets themselves belong to the directory, where readers find them. A table is named by any of its slots.
 ///
 /// Source: Litwin, "Linear Hashing: A New Tool for File and Table Addressing" (VLDB 1980).
 struct HashIndex: ~Copyable {
@@ -22,44 +20,70 @@ struct HashIndex: ~Copyable {
     let directory: ShardDirectory
     /// How many references there are.
     private(set) var count = 0
+    /// The same for each table.
+    private var tableCounts: RawTable<Int>
+    private let shardNumber: Int
+    private let shardBitCount: Int
+    /// What the home buckets of all tables take.
+    private var homeByteCount = 0
+    /// Whether a table may have a page that it does not need.
+    private var hasSparePages = false
     /// Overflow buckets that were made ready once: those in use and those in the chain of free ones.
     private var usedOverflowCount = 0
     private var freeOverflowCount = 0
     private var firstFreeOverflow: Int?
 
-    init(directory: ShardDirectory) {
+    init(_ settings: ShardSettings, shardNumber: Int, directory: ShardDirectory) {
         self.directory = directory
+        self.shardNumber = shardNumber
+        shardBitCount = settings.shardCount.trailingZeroBitCount
+        tableCounts = RawTable(repeating: 0, count: settings.tableCount / settings.shardCount)
     }
 
-    var byteCount: Int { directory.homes.byteCount + directory.overflows.byteCount }
+    var byteCount: Int { homeByteCount + directory.overflows.byteCount }
 
     /// How many home buckets are in use.
-    var homeCount: Int { directory.homeCount }
+    var homeCount: Int { firstSlots.reduce(0) { $0 + directory.table(ofSlot: $1).homeCount } }
 
     /// How many overflow buckets could be taken.
     var availableOverflowCount: Int {
         directory.overflows.capacity - usedOverflowCount + freeOverflowCount
     }
 
+    /// The first slot of each table.
+    private var firstSlots: [UInt16] {
+        (0..<tableCounts.count).map { UInt16($0 << shardBitCount | shardNumber) }
+    }
+
+    @inline(__always)
+    private func position(ofSlot index: UInt16) -> Int {
+        Int(index) &>> shardBitCount & (tableCounts.count &- 1)
+    }
+
     /// Adds a reference.
     ///
-    /// - Precondition: the index has a home bucket, and an overflow bucket is available.
+    /// - Precondition: its table has a home bucket, and an overflow bucket is available.
     mutating func insert(_ reference: EntryReference, _ fingerprint: KeyFingerprint) {
-        append(reference, tag: fingerprint.tag, toHome: homeNumber(of: fingerprint.hash))
+        guard let home = directory.firstBucket(of: fingerprint) else {
+            preconditionFailure("the table of slot \(fingerprint.slotIndex) has no bucket")
+        }
+        append(reference, tag: fingerprint.tag, to: home)
         count += 1
+        tableCounts[position(ofSlot: fingerprint.slotIndex)] += 1
     }
 
     /// Takes a reference out, and puts the last one of its chain into the gap.
     mutating func remove(at location: Location) {
-        vacate(location.lane, of: location.bucket, home: location.homeNumber)
+        vacate(location.lane, of: location.bucket, home: location.home)
         count -= 1
+        tableCounts[position(ofSlot: location.entry.slotIndex)] -= 1
         // Only here: the place that is given up next makes their pages wait for readers.
         if freeOverflowCount == usedOverflowCount { forgetOverflows() }
     }
 
-    private mutating func vacate(_ lane: Int, of bucket: HashBucket, home homeNumber: Int) {
+    private mutating func vacate(_ lane: Int, of bucket: HashBucket, home: HashBucket) {
         var beforeLast: HashBucket?
-        var last = directory.homes.bucket(homeNumber)
+        var last = home
         while let next = directory.overflow(of: last) {
             beforeLast = last
             last = next
@@ -74,21 +98,42 @@ struct HashIndex: ~Copyable {
         }
     }
 
-    /// Forgets everything; nobody may be reading.
+    /// Lets readers who come from now on find nothing.
+    func hideAll() { for slot in firstSlots { directory.table(ofSlot: slot).setHomeCount(0) } }
+
+    /// Forgets everything.
+    ///
+    /// - Precondition: nobody reads who began before ``hideAll()``.
     mutating func removeAll() {
-        directory.setHomeCount(0)
-        directory.homes.removeAll()
+        for slot in firstSlots {
+            directory.table(ofSlot: slot).homes.removeAll()
+            tableCounts[position(ofSlot: slot)] = 0
+        }
         directory.overflows.removeAll()
-        count = 0
+        (count, homeByteCount) = (0, 0)
         forgetOverflows()
+    }
+
+    /// Gives a table another page of home buckets; returns whether the budget had room.
+    mutating func addHomePage(to table: IndexTable, budget: inout MemoryBudget) -> Bool {
+        let byteCount = table.homes.growthByteCount
+        guard table.homes.addPage(budget: &budget) else { return false }
+        homeByteCount += byteCount
+        return true
     }
 
     /// Gives pages of buckets back that are not needed any more.
     ///
-    /// - Precondition: nobody reads who began before the latest call of ``remove(at:)`` or ``mergeLast()``.
+    /// - Precondition: nobody reads who began before the latest call of ``remove(at:)`` or ``mergeLast(near:)``.
     mutating func releasePages(budget: inout MemoryBudget) {
-        directory.homes.removePages(behind: homeCount, budget: &budget)
         directory.overflows.removePages(behind: usedOverflowCount, budget: &budget)
+        guard exchange(&hasSparePages, with: false) else { return }
+        let before = budget.usedByteCount
+        for slot in firstSlots {
+            let table = directory.table(ofSlot: slot)
+            table.homes.removePages(behind: table.homeCount, budget: &budget)
+        }
+        homeByteCount -= before - budget.usedByteCount
     }
 
     /// Begins anew with overflow buckets, of which none is in use.
@@ -100,68 +145,72 @@ struct HashIndex: ~Copyable {
 }
 
 extension HashIndex {
-    /// Whether an average bucket holds more than it should.
-    var isCrowded: Bool { count > homeCount * Self.meanLaneCount }
+    /// Whether an average bucket of a slot's table holds more than it should, and one can be split without another page.
+    func shouldSplit(near slot: UInt16) -> Bool {
+        let table = directory.table(ofSlot: slot)
+        return tableCounts[position(ofSlot: slot)] > table.homeCount * Self.meanLaneCount && canSplit(table)
+    }
 
-    /// Whether an average bucket holds so little that there should be fewer.
+    /// Whether it holds so little that there should be fewer, and a merge leaves enough overflow buckets for an insertion.
     ///
     /// That is half of what makes them more, so a number of entries that goes up and down does not move the index to and fro.
-    var isSparse: Bool { homeCount > 1 && count * 2 < homeCount * Self.meanLaneCount }
+    func shouldMerge(near slot: UInt16) -> Bool {
+        let table = directory.table(ofSlot: slot)
+        let homeCount = table.homeCount
+        return homeCount > 1 && tableCounts[position(ofSlot: slot)] * 2 < homeCount * Self.meanLaneCount
+            && availableOverflowCount > chainLength(from: table.homes.bucket(homeCount - 1))
+    }
 
-    /// Whether two buckets could be merged, with enough overflow buckets left for an insertion.
-    var canMerge: Bool { availableOverflowCount > chainLength(ofHome: homeCount - 1) }
-
-    /// Whether a bucket could be split without another page.
-    var canSplit: Bool {
-        homeCount < directory.homes.capacity
-            && availableOverflowCount >= chainLength(ofHome: Self.origin(of: homeCount)) - 1
+    private func canSplit(_ table: IndexTable) -> Bool {
+        table.homeCount < table.homes.capacity && availableOverflowCount >= neededOverflowCount(in: table) - 2
     }
 
     /// How many overflow buckets an insertion and the split after it may use before they free some.
-    var neededOverflowCount: Int { homeCount == 0 ? 1 : 1 + chainLength(ofHome: Self.origin(of: homeCount)) }
+    func neededOverflowCount(in table: IndexTable) -> Int {
+        table.homeCount == 0 ? 1 : 1 + chainLength(from: table.homes.bucket(Self.origin(of: table.homeCount)))
+    }
 
     /// How many buckets a chain has.
-    private func chainLength(ofHome number: Int) -> Int {
-        var (bucket, length) = (directory.homes.bucket(number), 1)
+    private func chainLength(from home: HashBucket) -> Int {
+        var (bucket, length) = (home, 1)
         while let next = directory.overflow(of: bucket) { (bucket, length) = (next, length + 1) }
         return length
     }
 
-    func homeNumber(of hash: UInt64) -> Int { ShardDirectory.homeNumber(of: hash, among: homeCount) }
-
-    /// Makes the first home bucket.
+    /// Makes the first home bucket of a table, unless there is one.
     ///
-    /// - Precondition: there is none yet, and a page for it.
-    mutating func makeFirstHome() {
-        precondition(
-            homeCount == 0 && directory.homes.capacity > 0, "the index has \(homeCount) home buckets")
-        directory.homes.bucket(0).clear()
-        directory.setHomeCount(1)
+    /// - Precondition: the table has a page.
+    func open(_ table: IndexTable) {
+        guard table.homeCount == 0 else { return }
+        precondition(table.homes.capacity > 0, "a table without a page is opened")
+        table.homes.bucket(0).clear()
+        table.setHomeCount(1)
     }
 
-    /// Splits the next bucket in turn: its references go to it or to a new last bucket, as their hashes say.
+    /// Splits the next bucket in turn of a slot's table: its references go to it or to a new last bucket, as their hashes say.
     ///
-    /// - Precondition: ``canSplit``.
-    mutating func splitNext(hashOf: (EntryReference) -> UInt64) {
-        precondition(canSplit, "no room for another bucket")
-        let target = homeCount
-        let source = Self.origin(of: target)
+    /// - Precondition: there is room for that.
+    mutating func splitNext(near slot: UInt16, hashOf: (EntryReference) -> UInt64) {
+        let table = directory.table(ofSlot: slot)
+        precondition(canSplit(table), "no room for another bucket")
+        let number = table.homeCount
+        let (source, target) = (table.homes.bucket(Self.origin(of: number)), table.homes.bucket(number))
         func moves(_ reference: EntryReference) -> Bool {
-            ShardDirectory.homeNumber(of: hashOf(reference), among: target + 1) == target
+            IndexTable.homeNumber(of: hashOf(reference), among: number + 1) == number
         }
-        directory.homes.bucket(target).clear()
-        var next: HashBucket? = directory.homes.bucket(source)
+        target.clear()
+        var next: HashBucket? = source
         while let bucket = next {
             for lane in 0..<bucket.count { directory.entry(at: bucket.reference(at: lane)).prefetch() }
             for lane in 0..<bucket.count where moves(bucket.reference(at: lane)) {
-                append(bucket.reference(at: lane), tag: bucket.tag(at: lane), toHome: target)
+                append(bucket.reference(at: lane), tag: bucket.tag(at: lane), to: target)
             }
             next = directory.overflow(of: bucket)
         }
-        directory.setHomeCount(target + 1)
+        table.setHomeCount(number + 1)
         directory.countMove()
         // Only now that readers are led to the new bucket do the references leave the old one.
-        var (bucket, lane) = (directory.homes.bucket(source), 0)
+        var (bucket, lane) = (source, 0)
         while lane < bucket.count {
             if moves(bucket.reference(at: lane)) { vacate(lane, of: bucket, home: source) } else { lane += 1 }
             if lane == HashBucket.laneCount, let next = directory.overflow(of: bucket) {
@@ -170,30 +219,31 @@ extension HashIndex {
         }
     }
 
-    /// Merges the last bucket into the one that it was split from.
+    /// Merges the last bucket of a slot's table into the one that it was split from.
     ///
     /// Readers who know of the last bucket find there what they would have found before.
     ///
-    /// - Precondition: there are two home buckets, and ``canMerge``.
-    mutating func mergeLast() {
-        precondition(homeCount > 1 && canMerge, "no room to merge one of \(homeCount) buckets")
-        let lastNumber = homeCount - 1
-        var next: HashBucket? = directory.homes.bucket(lastNumber)
+    /// - Precondition: ``shouldMerge(near:)``.
+    mutating func mergeLast(near slot: UInt16) {
+        precondition(shouldMerge(near: slot), "the table of slot \(slot) is not to be merged")
+        let table = directory.table(ofSlot: slot)
+        let lastNumber = table.homeCount - 1
+        let target = table.homes.bucket(Self.origin(of: lastNumber))
+        var next: HashBucket? = table.homes.bucket(lastNumber)
         var emptied = next?.overflowNumber
         while let bucket = next {
             for lane in 0..<bucket.count {
-                append(
-                    bucket.reference(at: lane), tag: bucket.tag(at: lane), toHome: Self.origin(of: lastNumber)
-                )
+                append(bucket.reference(at: lane), tag: bucket.tag(at: lane), to: target)
             }
             next = directory.overflow(of: bucket)
         }
-        directory.setHomeCount(lastNumber)
+        table.setHomeCount(lastNumber)
         directory.countMove()
         while let number = emptied {
             emptied = directory.overflows.bucket(number).overflowNumber
             freeOverflow(number)
         }
+        if table.homes.hasSparePage(behind: lastNumber) { hasSparePages = true }
     }
 
     /// The bucket from which another one is split: its number without the leading bit.
@@ -201,8 +251,8 @@ extension HashIndex {
         number & ~(1 << (Int.bitWidth - 1 - number.leadingZeroBitCount))
     }
 
-    private mutating func append(_ reference: EntryReference, tag: UInt8, toHome homeNumber: Int) {
-        var bucket = directory.homes.bucket(homeNumber)
+    private mutating func append(_ reference: EntryReference, tag: UInt8, to home: HashBucket) {
+        var bucket = home
         while let next = directory.overflow(of: bucket) { bucket = next }
         if bucket.count == HashBucket.laneCount {
             let number = takeOverflow()
@@ -237,15 +287,32 @@ extension HashIndex {
 
     /// Checks that every reference is where its fingerprint belongs, and that no bucket is lost.
     func checkInvariants(fingerprintOf: (EntryReference) -> KeyFingerprint) {
-        var referenceCount = 0
-        var overflowCount = 0
-        for number in 0..<homeCount {
-            var next: HashBucket? = directory.homes.bucket(number)
+        var (referenceCount, overflowCount, byteCount) = (0, 0, 0)
+        for slot in firstSlots {
+            overflowCount += checkTable(ofSlot: slot, fingerprintOf)
+            referenceCount += tableCounts[position(ofSlot: slot)]
+            byteCount += directory.table(ofSlot: slot).homes.byteCount
+        }
+        precondition(referenceCount == count, "\(referenceCount) references, not \(count)")
+        precondition(byteCount == homeByteCount, "\(byteCount) bytes of home buckets, not \(homeByteCount)")
+        precondition(
+            overflowCount + freeOverflowCount == usedOverflowCount,
+            "\(overflowCount) + \(freeOverflowCount) overflow buckets, not \(usedOverflowCount)")
+    }
+
+    /// Returns how many overflow buckets the table uses.
+    private func checkTable(ofSlot slot: UInt16, _ fingerprintOf: (EntryReference) -> KeyFingerprint) -> Int {
+        let table = directory.table(ofSlot: slot)
+        var (referenceCount, overflowCount) = (0, 0)
+        for number in 0..<table.homeCount {
+            var next: HashBucket? = table.homes.bucket(number)
             while let bucket = next {
                 for lane in 0..<bucket.count {
                     let fingerprint = fingerprintOf(bucket.reference(at: lane))
                     precondition(
-                        homeNumber(of: fingerprint.hash) == number, "a reference in bucket \(number)")
+                        position(ofSlot: fingerprint.slotIndex) == position(ofSlot: slot)
+                            && IndexTable.homeNumber(of: fingerprint.hash, among: table.homeCount) == number,
+                        "a reference in bucket \(number) of table \(slot)")
                     precondition(bucket.tag(at: lane) == fingerprint.tag, "a tag in bucket \(number)")
                 }
                 referenceCount += bucket.count
@@ -257,10 +324,9 @@ extension HashIndex {
                 precondition(next.count > 0, "bucket \(number) has an empty overflow bucket")
             }
         }
-        precondition(referenceCount == count, "\(referenceCount) references, not \(count)")
         precondition(
-            overflowCount + freeOverflowCount == usedOverflowCount,
-            "\(overflowCount) + \(freeOverflowCount) overflow buckets, not \(usedOverflowCount)")
-        precondition(!isSparse || !canMerge, "\(homeCount) buckets for \(count) references")
+            referenceCount == tableCounts[position(ofSlot: slot)],
+            "table \(slot) has \(referenceCount) references")
+        return overflowCount
     }
 }

@@ -17,11 +17,11 @@ package struct KeyFingerprint: Sendable {
 
     /// A byte that rejects most other keys.
     ///
-    /// The upper half comes from the slot: the enumeration of one slot then skips most entries of the others without touching
+    /// The upper half comes from the slot: a scan of one slot then skips the entries of the others in its table without touching
     /// them. The rest comes from the hash, so that keys of one slot differ.
     var tag: UInt8 { Self.slotBits(of: slotIndex) | UInt8(truncatingIfNeeded: hash >> 60) }
 
-    /// The bits of a tag that come from the slot: its highest, because the lowest choose the shard.
+    /// The bits of a tag that come from the slot: its highest, because the lowest choose the ``IndexTable``.
     static func slotBits(of slotIndex: UInt16) -> UInt8 {
         UInt8(truncatingIfNeeded: slotIndex >> 6) & slotMask
     }

@@ -11,7 +11,7 @@ import Synchronization
 @safe struct ShardDirectory: Sendable {
     /// Where a reference was found; valid until the index changes.
     struct Location {
-        let homeNumber: Int
+        let home: HashBucket
         let bucket: HashBucket
         let lane: Int
         let reference: EntryReference
@@ -45,9 +45,13 @@ import Synchronization
         @inline(__always) get { unsafe UnsafePointer(bitPattern: address).unsafelyUnwrapped }
     }
 
-    /// The buckets in which searches begin.
-    var homes: BucketPages {
-        @inline(__always) _read { yield unsafe parts.pointee.homes }
+    /// The table that has the entries of a slot of this shard.
+    @inline(__always)
+    func table(ofSlot index: UInt16) -> IndexTable {
+        // The mask keeps the number below that of the tables.
+        unsafe IndexTable(
+            UnsafePointer<TableParts>(bitPattern: parts.pointee.tablesAddress).unsafelyUnwrapped
+                + Int(bitPattern: UInt(index) & parts.pointee.tableMask))
     }
 
     /// The buckets that continue others.
@@ -77,14 +81,15 @@ import Synchronization
         if !hasEvicted { unsafe parts.pointee.hasEvicted.store(true, ordering: .relaxed) }
     }
 
-    /// How many home buckets are in use.
-    var homeCount: Int {
-        @inline(__always) get { Int(unsafe parts.pointee.homeRange.load(ordering: .acquiring) & 0xFFFF_FFFF) }
+    var scanEffort: ScanEffort {
+        unsafe ScanEffort(
+            bucketCount: parts.pointee.scannedBucketCount.load(ordering: .relaxed),
+            entryCount: parts.pointee.scannedEntryCount.load(ordering: .relaxed))
     }
 
-    func setHomeCount(_ count: Int) {
-        let range = count == 0 ? 0 : Self.mask(among: count) << 32 | UInt64(UInt32(count))
-        unsafe parts.pointee.homeRange.store(range, ordering: .releasing)
+    func count(_ effort: ScanEffort) {
+        unsafe parts.pointee.scannedBucketCount.wrappingAdd(effort.bucketCount, ordering: .relaxed)
+        unsafe parts.pointee.scannedEntryCount.wrappingAdd(effort.entryCount, ordering: .relaxed)
     }
 
     @inline(__always)
@@ -138,16 +143,15 @@ import Synchronization
     /// The first reference under `fingerprint` that satisfies `isMatch`.
     @inline(__always)
     func find(_ fingerprint: KeyFingerprint, where isMatch: (EntryReference, Entry) -> Bool) -> Location? {
-        guard let homeNumber = homeNumber(of: fingerprint) else { return nil }
-        var bucket = homes.bucket(homeNumber)
+        guard let home = firstBucket(of: fingerprint) else { return nil }
+        var bucket = home
         for _ in 0..<Self.maximumChainLength {
             var lanes = bucket.lanes(matching: fingerprint.tag)
             while let lane = lanes.next() {
                 let reference = bucket.reference(at: lane)
                 let entry = entry(at: reference)
                 guard isMatch(reference, entry) else { continue }
-                return Location(
-                    homeNumber: homeNumber, bucket: bucket, lane: lane, reference: reference, entry: entry)
+                return Location(home: home, bucket: bucket, lane: lane, reference: reference, entry: entry)
             }
             guard let next = overflow(of: bucket) else { return nil }
             bucket = next
@@ -158,37 +162,13 @@ import Synchronization
     /// The bucket where the search for a key begins.
     @inline(__always)
     func firstBucket(of fingerprint: KeyFingerprint) -> HashBucket? {
-        guard let number = homeNumber(of: fingerprint) else { return nil }
-        return homes.bucket(number)
-    }
-
-    @inline(__always)
-    private func homeNumber(of fingerprint: KeyFingerprint) -> Int? {
-        let range = unsafe parts.pointee.homeRange.load(ordering: .acquiring)
-        guard range != 0 else { return nil }
-        return Self.homeNumber(of: fingerprint.hash, among: range & 0xFFFF_FFFF, mask: range >> 32)
+        table(ofSlot: fingerprint.slotIndex).home(of: fingerprint.hash)
     }
 
     /// The next bucket of a chain.
     @inline(__always)
     func overflow(of bucket: HashBucket) -> HashBucket? {
         bucket.overflowNumber.map { number in overflows.bucket(number) }
-    }
-
-    /// The number of the home bucket of a hash.
-    @inline(__always)
-    static func homeNumber(of hash: UInt64, among homeCount: Int) -> Int {
-        homeNumber(of: hash, among: UInt64(homeCount), mask: mask(among: homeCount))
-    }
-
-    @inline(__always)
-    private static func homeNumber(of hash: UInt64, among homeCount: UInt64, mask: UInt64) -> Int {
-        // One bit less counts for a bucket that is not split yet; without a branch, because no processor can guess it.
-        Int(truncatingIfNeeded: hash & mask &>> (hash & mask < homeCount ? 0 : 1))
-    }
-
-    private static func mask(among homeCount: Int) -> UInt64 {
-        UInt64.max &>> UInt64(truncatingIfNeeded: (homeCount &- 1 | 1).leadingZeroBitCount)
     }
 
     /// Tells readers that references are in new lanes, and about to leave the old ones.

@@ -9,6 +9,8 @@ import Synchronization
 /// that the processor begins with the next read while this one waits for memory. Everything else takes a second look.
 final class StoreReader: Sendable {
     private let directories: FixedTable<DirectoryParts>
+    /// What the directories lead to.
+    private let tables: FixedTable<TableParts>
     private let settings: ShardSettings
     private let shards: [LockedShard]
     private let readers: ReaderRegistry
@@ -19,10 +21,11 @@ final class StoreReader: Sendable {
 
     /// Takes over the directories that `shards` show.
     init(
-        _ directories: consuming FixedTable<DirectoryParts>, of shards: [LockedShard],
-        _ settings: ShardSettings, _ shared: SharedLedgers
+        _ directories: consuming FixedTable<DirectoryParts>, _ tables: consuming FixedTable<TableParts>,
+        of shards: [LockedShard], _ settings: ShardSettings, _ shared: SharedLedgers
     ) {
         self.directories = directories
+        self.tables = tables
         self.settings = settings
         self.shards = shards
         readers = shared.readers
@@ -49,8 +52,11 @@ final class StoreReader: Sendable {
         var buckets = InlineArray<16, HashBucket?>(repeating: nil)
         let fingerprints = fingerprints.extracting(first: buckets.count)
         let indices = fingerprints.indices
+        let (firstTable, tableMask) = unsafe (tables.pointer(to: 0), settings.tableCount &- 1)
         for index in indices {
-            buckets[index] = directory(of: fingerprints[index].slot).firstBucket(of: fingerprints[index])
+            // The mask keeps the number below that of the tables.
+            let table = unsafe IndexTable(firstTable + (Int(fingerprints[index].slotIndex) & tableMask))
+            buckets[index] = table.home(of: fingerprints[index].hash)
             buckets[index]?.prefetch()
         }
         for index in indices {

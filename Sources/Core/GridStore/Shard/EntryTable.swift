@@ -51,7 +51,7 @@ struct EntryTable: ~Copyable {
     private(set) var index: HashIndex
     private(set) var sums = Sums()
     private(set) var hasHeldTombstone = false
-    private(set) var slotCounts = SlotCounts()
+    private(set) var slotCounts: SlotCounts
     private(set) var scope = EvictionScope.allKeys
     /// What the values cost that are outside of the scope.
     private(set) var pinnedByteCount = 0
@@ -60,7 +60,7 @@ struct EntryTable: ~Copyable {
     private var retired = RetiredPlaces()
     /// Whether key space 0 has an account like the others, which it gets with its first limit.
     private var accountsForSpaceZero = false
-    /// Whether ordinary entries are counted, too: for digests, for key space 0, by slot, or because some are flushed or pinned.
+    /// Whether ordinary entries are counted, too: for digests, for key space 0, or because some are flushed or pinned.
     private var countsEveryEntry = false
 
     init(_ settings: ShardSettings, number: Int, directory: ShardDirectory, shared: SharedLedgers) {
@@ -70,7 +70,8 @@ struct EntryTable: ~Copyable {
         self.shared = shared
         budget = MemoryBudget(limitInBytes: settings.equalShareInBytes, reserve: shared.reserve)
         arena = EntryArena(pageByteCount: settings.pageByteCount, directory: directory, budget: &budget)
-        index = HashIndex(directory: directory)
+        index = HashIndex(settings, shardNumber: number, directory: directory)
+        slotCounts = SlotCounts(shardCount: settings.shardCount)
         digests = DigestLedger(shardCount: settings.shardCount)
         releaseMemory()
     }
@@ -97,22 +98,25 @@ struct EntryTable: ~Copyable {
 
     // MARK: Changing entries
 
-    /// Makes the first home bucket, unless there is one.
-    mutating func openIndex() { if index.homeCount == 0 { index.makeFirstHome() } }
+    /// Gives an index table another page; returns whether there was room.
+    mutating func addHomePage(to table: IndexTable) -> Bool { index.addHomePage(to: table, budget: &budget) }
 
     /// Lets the index refer to the entry of a new key, and splits a bucket or two when it has become crowded.
     mutating func insert(_ entry: Entry, at place: EntryReference, _ fingerprint: KeyFingerprint) {
         index.insert(place, fingerprint)
         // Two, so that an index that could not grow for a while catches up.
-        for _ in 0..<2 where index.isCrowded && index.canSplit {
-            splitBucket { [hasher = settings.hasher] in hasher.hash(unsafe $0.keyBytes.span) }
+        for _ in 0..<2 where index.shouldSplit(near: fingerprint.slotIndex) {
+            splitBucket(near: fingerprint.slotIndex) { [hasher = settings.hasher] in
+                hasher.hash(unsafe $0.keyBytes.span)
+            }
         }
+        slotCounts.add(1, toSlot: fingerprint.slotIndex)
         count(entry, at: place)
     }
 
     /// Splits the next bucket in turn, by the hashes of its entries, which stay in place meanwhile.
-    mutating func splitBucket(by hash: (Entry) -> UInt64) {
-        index.splitNext { [directory] in hash(directory.entry(at: $0)) }
+    mutating func splitBucket(near slot: UInt16, by hash: (Entry) -> UInt64) {
+        index.splitNext(near: slot) { [directory] in hash(directory.entry(at: $0)) }
     }
 
     /// Lets the index refer to a new entry in place of the one at `location`.
@@ -180,9 +184,11 @@ struct EntryTable: ~Copyable {
     /// Forgets an entry altogether, and merges a bucket or two when the index has become sparse.
     mutating func remove(_ reference: EntryReference, _ known: KeyFingerprint? = nil) {
         let location = location(of: reference, known ?? fingerprint(of: arena.entry(at: reference)))
+        let slot = location.entry.slotIndex
         index.remove(at: location)
         // Before the place is given up: when it can be used again, nobody looks at merged buckets any more either.
-        for _ in 0..<2 where index.isSparse && index.canMerge { index.mergeLast() }
+        for _ in 0..<2 where index.shouldMerge(near: slot) { index.mergeLast(near: slot) }
+        slotCounts.add(-1, toSlot: slot)
         recallCopies(of: location.entry)
         uncount(location.entry, at: reference)
         retire(location.entry, at: reference)
@@ -198,27 +204,6 @@ struct EntryTable: ~Copyable {
         reclaimAll()
     }
 
-    /// Removes the entries of a slot from the buckets that one call looks at; returns where to go on.
-    mutating func remove(slotIndex: UInt16, from cursor: ScanCursor) -> ScanCursor? {
-        var references: [EntryReference] = []
-        let next = directory.scan(slotIndex: slotIndex, from: cursor, hiding: shared.fences) {
-            references.append($1)
-        }
-        for reference in references { remove(reference) }
-        return next
-    }
-
-    /// Removes every entry of these slots that was stamped before `bound`.
-    mutating func removeAll(in slots: SlotSet, stampedBefore bound: WallTime) {
-        var position = ArenaPosition()
-        while let (entry, reference) = arena.nextEntry(from: &position) {
-            guard entry.version.timestamp.wall < bound, slots.contains(KeySlot(index: entry.slotIndex))
-            else { continue }
-            remove(reference)
-        }
-        reclaimAll()
-    }
-
     /// Forgets everything and gives the memory back.
     mutating func removeAll() {
         for number in 0..<arena.pageCount where arena.pages[number].keySpaces != 0 {
@@ -227,7 +212,7 @@ struct EntryTable: ~Copyable {
                 adjustKeySpace(of: entry, at: reference, by: -1)
             }
         }
-        directory.setHomeCount(0)
+        index.hideAll()
         shared.readers.waitForReaders(ofShard: number)
         retired.removeAll()
         budget.giveBack(budget.usedByteCount)
@@ -276,6 +261,9 @@ struct EntryTable: ~Copyable {
         location.entry.copy(to: arena.entry(at: place), marks: location.entry.marks)
         location.bucket.replace(at: location.lane, with: place)
         arena.noteEnd(of: location.entry, at: place)
+        if digests.covers(place) != digests.covers(reference) {
+            digests.add(location.entry, by: digests.covers(place) ? 1 : -1)
+        }
         if location.entry.isLabelled { noteLabel(of: location.entry) }
         let (spaces, target) = (arena.pages[number].keySpaces, arena.pageNumber(of: place))
         arena.pages[target].keySpaces |= spaces
@@ -358,13 +346,14 @@ struct EntryTable: ~Copyable {
 
     // MARK: Sums
 
-    /// Begins to keep digests, and adds up what is held; no stamp after `evictedStamp` has been evicted so far.
+    /// Begins to keep digests; no stamp after `evictedStamp` has been evicted so far.
     mutating func beginDigests(evictedStamp: UInt64) {
         countsEveryEntry = true
         digests.begin(evictedStamp: evictedStamp)
-        var position = ArenaPosition()
-        while let (entry, _) = arena.nextEntry(from: &position) { digests.add(entry, by: 1) }
     }
+
+    /// Adds further pages to the digests, until `budget` entries were looked at; returns how many they were.
+    mutating func continueDigests(budget: Int) -> Int { digests.addPages(of: arena, budget: budget) }
 
     /// Gives key space 0 an account, unless it has one, and adds up what is held.
     mutating func openAccountOfSpaceZero() {
@@ -374,14 +363,6 @@ struct EntryTable: ~Copyable {
         while let (entry, reference) = arena.nextEntry(from: &position) {
             if entry.keySpace == .zero { adjustKeySpace(of: entry, at: reference, by: 1) }
         }
-    }
-
-    /// Begins to count values by slot, and adds up what is held.
-    mutating func beginSlotCounts() {
-        countsEveryEntry = true
-        slotCounts = SlotCounts(shardCount: settings.shardCount)
-        var position = ArenaPosition()
-        while let (entry, _) = arena.nextEntry(from: &position) { slotCounts.add(entry, by: 1) }
     }
 
     /// Changes which values may be evicted, and adds up the others.
@@ -408,7 +389,8 @@ struct EntryTable: ~Copyable {
     }
 
     /// Hides the entries behind a fence that has risen to `stamp`, until they are removed.
-    mutating func beginFlush(upTo stamp: HybridTimestamp) {
+    mutating func beginFlush(upTo stamp: HybridTimestamp, ofSpaceZero: Bool) {
+        if ofSpaceZero { slotCounts.beginFlush() }
         directory.unsweptFence = max(directory.unsweptFence, stamp.packed)
         countsEveryEntry = true
     }
@@ -416,13 +398,13 @@ struct EntryTable: ~Copyable {
     /// No flushed entry is left.
     mutating func endFlush() {
         directory.unsweptFence = 0
+        slotCounts.endFlush()
         updateCountsEveryEntry()
     }
 
     private mutating func updateCountsEveryEntry() {
         countsEveryEntry =
-            digests.isKept || accountsForSpaceZero || slotCounts.isKept || scope != .allKeys
-            || directory.unsweptFence != 0
+            digests.isKept || accountsForSpaceZero || scope != .allKeys || directory.unsweptFence != 0
     }
 
     /// Adds the entry's share to the counters.
@@ -447,11 +429,12 @@ struct EntryTable: ~Copyable {
 
     @inline(never)
     private mutating func adjustLedgers(for entry: Entry, at reference: EntryReference, by sign: Int) {
-        if digests.isKept { digests.add(entry, by: sign) }
-        if slotCounts.isKept { slotCounts.add(entry, by: sign) }
+        if digests.covers(reference) { digests.add(entry, by: sign) }
         if isAccountedFor(entry) { adjustKeySpace(of: entry, at: reference, by: sign) }
         if scope.pins(entry) { adjustPins(at: reference, by: sign) }
-        if sign < 0, isFlushed(entry), !entry.isTombstone { shared.fences.noteRemoval(from: entry.keySpace) }
+        guard sign < 0, isFlushed(entry), !entry.isTombstone else { return }
+        shared.fences.noteRemoval(from: entry.keySpace)
+        if entry.keySpace == .zero { slotCounts.noteSwept(inSlot: entry.slotIndex) }
     }
 
     /// Counts an entry that is not a plain value.
@@ -459,6 +442,7 @@ struct EntryTable: ~Copyable {
     private mutating func adjustSums(for entry: Entry, at reference: EntryReference, by sign: Int) {
         if countsEveryEntry || isAccountedFor(entry) { adjustLedgers(for: entry, at: reference, by: sign) }
         if entry.isTombstone { hasHeldTombstone = true }
+        if !entry.isValueOfSpaceZero { slotCounts.add(-sign, toSlot: entry.slotIndex) }
         let byteCount = arena.placeByteCount(of: reference)
         sums.add(entry, placeByteCount: byteCount, by: sign)
         if let indexClass = TagIndexClass(of: entry) {
@@ -529,7 +513,8 @@ struct EntryTable: ~Copyable {
         precondition(entryCount == index.count, "\(entryCount) entries, \(index.count) references")
         precondition(expected == sums, "the entries add up to \(expected), not \(sums)")
         precondition(pinned == pinnedByteCount, "\(pinned) bytes are pinned, not \(pinnedByteCount)")
-        if digests.isKept { digests.checkInvariants(against: arena) }
+        slotCounts.checkInvariants(against: arena)
+        if digests.isComplete { digests.checkInvariants(against: arena) }
     }
 
     // MARK: Limits
@@ -547,8 +532,7 @@ struct EntryTable: ~Copyable {
 
     /// What entries cannot have: index and tables as they are, and two pages by which the index may grow.
     var fixedByteCount: Int {
-        index.byteCount + directory.homes.growthByteCount + directory.overflows.growthByteCount
-            + arena.tableByteCount
+        index.byteCount + 2 * directory.overflows.growthByteCount + arena.tableByteCount
     }
 
     /// The limit at which the largest value has room beside index and tables as they are, and half of the memory is for entries

@@ -318,7 +318,7 @@ struct Shard: ~Copyable {
         if let location, isHuge { table.hide(location, fingerprint) }
         defer { if isHuge { table.directory.endHiding() } }
         // Room is made in this order because making room may move or evict entries, but not take index buckets.
-        guard evictor.prepareIndex(at: now, &table),
+        guard evictor.prepareIndex(forSlot: fingerprint.slotIndex, at: now, &table),
             let place = evictor.allocate(byteCount: byteCount, at: now, &table)
         else {
             table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
@@ -426,7 +426,9 @@ struct Shard: ~Copyable {
         return false
     }
 
-    mutating func beginFlush(upTo stamp: HybridTimestamp) { evictor.beginFlush(upTo: stamp, &table) }
+    mutating func beginFlush(upTo stamp: HybridTimestamp, ofSpaceZero: Bool) {
+        evictor.beginFlush(upTo: stamp, ofSpaceZero: ofSpaceZero, &table)
+    }
 
     /// Forgets everything and gives the memory back; what has been counted stays.
     mutating func removeAll() {
@@ -473,7 +475,7 @@ struct Shard: ~Copyable {
     /// Whether the shard has ever held a tombstone, or removed a value that had expired.
     var hasHeldDeletions: Bool { table.hasHeldTombstone || evictor.counts.expirationCount > 0 }
 
-    /// Begins to keep digests, and adds up what is held.
+    /// Begins to keep digests.
     ///
     /// Nobody knows any more what was evicted before, so all of it may have been.
     mutating func beginDigests(at now: WallTime) {

@@ -8,6 +8,8 @@ struct ShardSettings: Sendable {
     let pageByteCount: Int
     let maximumValueByteCount: Int
     let shardCount: Int
+    /// How many ``IndexTable``s all shards have together.
+    let tableCount: Int
     let dictionary: LZ4Dictionary
 
     init(_ configuration: StoreConfiguration, dictionary: LZ4Dictionary = .none) {
@@ -18,6 +20,7 @@ struct ShardSettings: Sendable {
         pageByteCount = Self.pageByteCount(limitInBytes: equalShareInBytes)
         maximumValueByteCount = configuration.maximumValueByteCount
         self.shardCount = shardCount
+        tableCount = max(shardCount, Self.tableCount(limitInBytes: configuration.memoryLimitInBytes))
         self.dictionary = dictionary
     }
 
@@ -40,6 +43,13 @@ struct ShardSettings: Sendable {
     /// The number of the shard that holds a slot.
     @inline(__always)
     func shardNumber(ofSlot index: UInt16) -> Int { Int(index) & (shardCount &- 1) }
+
+    /// One for every 512 KiB at least: with more, their half-empty last pages would weigh.
+    private static func tableCount(limitInBytes: Int) -> Int {
+        var count = 1
+        while count < IndexTable.maximumCount, count * 2 <= limitInBytes >> 19 { count *= 2 }
+        return count
+    }
 
     /// About five hundred pages to a shard: with fewer, the half-empty last pages of many classes would weigh.
     private static func pageByteCount(limitInBytes: Int) -> Int {
