@@ -87,4 +87,20 @@ struct ClusterTopologyTests {
         #expect(harness.command("READONLY") == "+OK\r\n")
         #expect(harness.command("HELLO").contains("$4\r\nmode\r\n$7\r\ncluster\r\n"))
     }
+
+    @Test("A node counts the keys that it holds of a slot")
+    func keysInSlot() {
+        let harness = SessionHarness(configuration: SessionConfiguration(isCluster: true))
+        for command in ["SET {a}1 v", "SET {a}2 v", "SET {a}3 v", "SET foo v", "DEL {a}2"] {
+            _ = harness.command(command)
+        }
+
+        let replies = ["15495", "0", "16384", "x"].map { harness.command("CLUSTER COUNTKEYSINSLOT \($0)") }
+
+        #expect(
+            replies == [
+                ":2\r\n", ":0\r\n", "-ERR Invalid slot\r\n",
+                "-ERR value is not an integer or out of range\r\n",
+            ])
+    }
 }

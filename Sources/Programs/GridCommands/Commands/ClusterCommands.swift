@@ -1,6 +1,7 @@
 import GridIdentity
 private import GridNode
 import GridPlacement
+import GridReplication
 
 // Commands of clients of Redis Cluster, which ask the owner of a key by themselves.
 extension CommandTable {
@@ -70,6 +71,19 @@ extension CommandTable {
         try requireCluster(client)
         client.reply.writeInteger(Int64(KeySlot(of: request.span(at: 2)).index))
         return .replied
+    }
+
+    /// `CLUSTER COUNTKEYSINSLOT`: what this node holds of a slot, which is nothing unless it is an owner.
+    static func countKeysInSlot(
+        _ request: RESPRequest, _ client: inout ClientState
+    ) throws(CommandError) -> CommandOutcome {
+        try requireCluster(client)
+        guard let index = request.integer(at: 2) else { throw .notAnInteger }
+        guard (0..<Int64(KeySlot.count)).contains(index) else { throw CommandError("ERR Invalid slot") }
+        return .survey(.share(.count, slots: SlotSet([KeySlot(index: UInt16(index))]))) { findings, client in
+            client.reply.writeInteger(Int64(findings.keyCount))
+            return .replied
+        }
     }
 
     /// `READONLY`, `READWRITE` and `ASKING`: every node answers for every key, whatever a client says before.

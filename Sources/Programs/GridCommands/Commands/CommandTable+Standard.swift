@@ -272,6 +272,7 @@ extension CommandTable {
     ]
 
     private static let clusterSubcommands: [CommandSpecification] = [
+        .init("cluster|countkeysinslot", arity: 3, .whileStale, [], countKeysInSlot),
         .init("cluster|help", arity: 2, [.whileLoading, .whileStale], [], listSubcommands),
         .init("cluster|info", arity: 2, .whileStale, [], summarizeCluster),
         .init("cluster|keyslot", arity: 3, .whileStale, [], tellKeySlot),
