@@ -292,3 +292,15 @@ runs:
   - scenario: Simulator/regressions/random-852456.json
     seed: 852456
     cause: a node took its own write of concern local for evicted when the only owner had died with it, and reported a miss
+  - scenario: Simulator/regressions/random-853187.json
+    seed: 853187
+    cause: with read_from_primary, a read of level quorum was answered by a majority that did not include the primary
+  - scenario: Simulator/regressions/random-853261.json
+    seed: 853261
+    cause: after a suspend, waiting messages led a node through the periods that it had missed, and its lineage prevailed
+  - scenario: Simulator/regressions/random-853576.json
+    seed: 853576
+    cause: a near owner stamped a write of concern local after its deadline, when another owner had long acknowledged it
+  - scenario: Simulator/regressions/random-853737.json
+    seed: 853737
+    cause: a read from the primary waited for local writes to its key that were made after it had begun

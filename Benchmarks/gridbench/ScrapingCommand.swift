@@ -45,7 +45,7 @@ struct ScrapingCommand {
             preconditionFailure("an address of numbers is valid")
         }
         let server = try AdminServer(at: address)
-        let controls = ProgramControls(logLevel: { "" }, setLogLevel: { _ in false }, end: {})
+        let controls = ProgramControls(logLevel: { "" }, setLogLevel: { _ in false }, end: { _ in })
         let administered = AdministeredNode(
             cache: cache, driver: node, clients: nil, version: "", controls: controls)
         let scraper = Scraper(url: "http://\(server.boundAddress)/metrics")

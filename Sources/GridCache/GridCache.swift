@@ -118,9 +118,13 @@ public final class GridCache: Sendable {
     /// - Parameter timeout: the time allowed for the handoff and for notifying the others (default:
     ///   ``Options/leaveTimeout``).
     public func shutdown(timeout: Duration? = nil) async {
-        let timeout = min(max(timeout ?? options.leaveTimeout, .zero), .seconds(86_400))
+        let isFixed = timeout != nil || options.hasFixedLeaveTimeout
+        let limit = isFixed ? .zero : min(max(options.maximumLeaveTime, .zero), .seconds(86_400))
+        let timeout = min(
+            max(timeout ?? (isFixed ? options.leaveTimeout : min(options.leaveTimeout, limit)), .zero),
+            .seconds(86_400))
         await lockQueues.held.shutDown(on: host, within: min(timeout, options.writeTimeout))
-        await host.leave(timeout: timeout)
+        await host.leave(timeout: timeout, limit: limit)
         namespaceStates.waits.shutDown()
         host.stop()
         eventFeed.finish()

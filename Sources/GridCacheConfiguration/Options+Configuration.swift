@@ -19,7 +19,8 @@ extension GridCache.Options {
         initialRoundTrip = network.initialRoundTrip
         authentication = Self.authentication(of: configuration)
         isInsecureListeningAllowed = network.isInsecure
-        leaveTimeout = node.leaveTimeout
+        leaveTimeout = node.leaveTimes.timeout
+        (hasFixedLeaveTimeout, maximumLeaveTime) = (node.leaveTimeout != nil, node.maximumLeaveTime)
         ioThreadCount = network.threadCount
         maximumConnectionCountPerAddress = network.maximumConnectionCountPerAddress
         memberSettings = configuration.memberSettings

@@ -78,7 +78,7 @@ public final class OperationsServer: Sendable {
                 guard let level = SidecarConfiguration.Log.Level(rawValue: name) else { return false }
                 log.level = level
                 return true
-            }, end: { departure.yield() })
+            }, end: { _ in departure.yield() })
         let node = AdministeredNode(
             cache: cache, driver: driver, clients: nil, version: programVersion, controls: controls)
         let problem = await withTaskGroup(of: SocketError?.self) { [cache, log, server] group in

@@ -142,8 +142,8 @@ final class SimulatedHost: NodeHost {
         if world.hasSleepers { world.use { $0.advance(by: $0.newsTime) } }
     }
 
-    func leave(timeout: Duration) async {
-        world.use { $0.leave(life: life, of: member, within: timeout) }
+    func leave(timeout: Duration, limit: Duration) async {
+        world.use { $0.leave(life: life, of: member, within: timeout, upTo: limit) }
     }
 
     func stop() {

@@ -44,10 +44,15 @@ insecure: false
 # Allowed: an integer from 0 to 64.
 io_threads: 0
 
-# Time limit for a graceful shutdown, handoff included; entries that were not handed off and have no
-# other replica are lost.
-# Allowed: a duration from 0 to 1h.
-leave_timeout: 10s
+# Time limit for a graceful shutdown, handoff included, or auto to go on while the handoff makes
+# progress; entries that were not handed off and have no other replica are lost.
+# Allowed: 'auto' or a duration from 0 to 1h.
+leave_timeout: auto
+
+# Time limit for a graceful shutdown if leave_timeout is auto; keep it below the time after which
+# the service manager kills the node.
+# Allowed: a duration from 1s to 1d.
+max_leave_time: 1h
 
 # ----- Membership
 
@@ -91,7 +96,7 @@ batch_window: 1ms
 maximum_clock_offset: 500ms
 
 # Handoff rate limit per I/O thread, for slots and hints sent and for slots pulled from all peers
-# combined.
+# combined; it also allows only one entry for every 600 bytes.
 # Allowed: a size from 1 to 65536 MiB.
 hand_over_mb_per_sec: 64
 

@@ -157,15 +157,22 @@ extension World {
     }
 
     /// Has a member leave as its own process would, and ends it when everybody knows, or after `timeout`.
-    package func leave(life number: Int, of member: Int, within timeout: Duration) {
+    package func leave(
+        life number: Int, of member: Int, within timeout: Duration, upTo limit: Duration = .zero
+    ) {
         waitOutPause(of: member)
         guard let life = life(number, of: member) else { return }
         note("\(members[member].name) leaves", .life, by: member)
         disturb([members[member]], until: now + timeout)
+        let patience = Node.handoffTime(within: timeout)
         driveNode(of: life) { node, moment, effects in
-            node.leave(handingOverFor: Node.handoffTime(within: timeout), at: moment, into: &effects)
+            node.leave(
+                handingOverFor: patience, upTo: limit - (timeout - patience), at: moment, into: &effects)
         }
-        live(until: now + timeout) { life.isOver || life.node.hasLeft }
+        var dueAt: Instant?
+        while exchange(&dueAt, with: life.node.departureDueAt) != dueAt, !life.isOver, !life.node.hasLeft {
+            live(until: now + timeout) { life.isOver || life.node.hasLeft }
+        }
         guard !life.isOver else { return }
         note("\(members[member].name) has left", .life, by: member)
         end(members[member], isSilent: false)

@@ -112,6 +112,7 @@ extension World {
             inspector.forgot(effects.forgottenSlots, by: life, in: self)
         }
         for outbox in effects.wokenOutboxes { post(.wokenOutbox(outbox), of: life) }
+        BackgroundWork(of: life, in: self).wakeIfWanted()
         scheduleWake(of: .control, life, at: life.node.nextDeadline)
     }
 
@@ -182,6 +183,7 @@ extension World {
             queue.schedule(
                 .mail(life, plane: number, .requestBatches), at: now + chance.duration(in: .zero...rest))
         }
+        BackgroundWork(of: life, in: self).wakeIfWanted()
         scheduleWake(of: .plane(number), life, at: box.plane.nextDeadline)
     }
 
@@ -193,7 +195,7 @@ extension World {
     }
 
     /// Leaves a message for the thread of a data plane; messages arrive in order, a little later.
-    private func post(_ mail: PlaneMail, to number: Int, of life: MemberLife) {
+    func post(_ mail: PlaneMail, to number: Int, of life: MemberLife) {
         var chance = random.stream(
             .lateness, UInt64(life.member), UInt64(number), now.nanoseconds, UInt64(life.number))
         let box = life.planes[number]
@@ -215,6 +217,8 @@ extension World {
                 plane.outboxWoke(outbox, at: moment, into: &effects)
             case .wokenWaiter(let waiter):
                 plane.resume(waiter, at: moment, into: &effects)
+            case .compared(let result):
+                plane.resume(with: result, at: moment, into: &effects)
             case .requestBatches:
                 plane.sendRequestBatches(at: moment, into: &effects)
             }
@@ -261,27 +265,5 @@ extension World {
         } else {
             driveNode(of: life) { node, moment, effects in node.reachedDeadline(at: moment, into: &effects) }
         }
-    }
-
-    // MARK: The store
-
-    private static let sweepInterval: Duration = .milliseconds(500)
-
-    /// Begins to look for expired entries wherever there are entries.
-    func sweepFilledStores() {
-        for member in members {
-            guard let life = member.life, life.hasEntries, !life.isBeingSwept else { continue }
-            life.isBeingSwept = true
-            queue.schedule(.sweep(life), at: now + Self.sweepInterval)
-        }
-    }
-
-    func sweep(_ life: MemberLife) {
-        guard !life.isOver, !isDeferred(.sweep(life), by: members[life.member], on: .control) else { return }
-        life.isStoreUsed = true
-        let swept = life.replica.sweep(budget: 1_000, at: members[life.member].moment(at: now))
-        marks.reach(.tombstoneCollected, count: UInt64(swept.collectedTombstoneCount))
-        life.isBeingSwept = life.hasEntries
-        if life.isBeingSwept { queue.schedule(.sweep(life), at: now + Self.sweepInterval) }
     }
 }

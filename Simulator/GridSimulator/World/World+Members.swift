@@ -140,9 +140,6 @@ extension World {
 }
 
 extension SimulatedMember {
-    /// More than the keys of any random scenario need.
-    private static let ampleMemory = 16 << 20
-
     /// The configuration of a new process.
     fileprivate func configuration(
         _ id: NodeID, _ settings: MemberSettings, _ store: StoreConfiguration, in scenario: Scenario
@@ -156,8 +153,6 @@ extension SimulatedMember {
         if let limit = scenario.outboxKeyCount { configuration.outbox.keyCount = limit }
         if let limit = scenario.outboxByteCount { configuration.outbox.carriedByteCount = limit }
         if !scenario.comparesCopies { configuration.checkInterval = nil }
-        // Where nothing is evicted, the first check finds whatever an owner lacks.
-        if store.memoryLimitInBytes >= Self.ampleMemory { configuration.comparingTime = .seconds(20) }
         return configuration
     }
 }

@@ -209,7 +209,8 @@ package final class World {
         case .departure(let life, let end): depart(life, patienceEndsAt: end)
         case .lookedUp(let life, let seed): lookedUp(seed, by: life)
         case .dissent(let life, let dissenter): compareView(with: dissenter, by: life)
-        case .sweep(let life): sweep(life)
+        case .sweep(let life): BackgroundWork(of: life, in: self).sweep()
+        case .upkeep(let life): BackgroundWork(of: life, in: self).stepUpkeep()
         case .observe:
             observationCount += 1
             observer.observe(self)
@@ -217,7 +218,7 @@ package final class World {
             if observationCount % 2 == 0 {
                 model.observe(self)
                 inspector.observe(self)
-                sweepFilledStores()
+                BackgroundWork.sweepFilledStores(in: self)
             }
             recorder?.sample(self)
             queue.schedule(.observe, at: now + Self.observationInterval)

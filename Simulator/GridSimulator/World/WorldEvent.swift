@@ -47,6 +47,8 @@ enum WorldEvent {
     case dissent(MemberLife, NodeAddress)
     /// A store looks for expired entries.
     case sweep(MemberLife)
+    /// The thread for background work takes a step.
+    case upkeep(MemberLife)
     /// The omniscient observer looks at everything.
     case observe
 }
@@ -55,6 +57,7 @@ enum WorldEvent {
 enum PlaneMail {
     case ownership(Ownership)
     case wokenOutbox(Outbox)
+    case compared(ComparisonResult)
     case wokenWaiter(LockWaiter)
     /// The iteration of its loop ends.
     case requestBatches

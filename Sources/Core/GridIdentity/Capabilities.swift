@@ -61,6 +61,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let visibility = Capabilities(rawValue: 8_388_608)
     /// Updates with an upper bound on a counter as their condition.
     package static let counterBounds = Capabilities(rawValue: 16_777_216)
+    /// The list of members that an operator has forgotten.
+    package static let forgetting = Capabilities(rawValue: 33_554_432)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -68,6 +70,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
-        .visibility, .counterBounds,
+        .visibility, .counterBounds, .forgetting,
     ]
 }

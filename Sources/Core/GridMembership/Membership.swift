@@ -76,6 +76,18 @@ package struct Membership: ~Copyable {
         context.finish(into: &effects)
     }
 
+    /// Goes on as a new process of the same name, under `epoch` if that is higher than the present one.
+    package mutating func renew(asEpoch epoch: UInt64, at now: Instant, into effects: inout MembershipEffects)
+    {
+        let former = local.id
+        guard !isLeaving, former.epoch < .max else { return }
+        context.now = now
+        context.local = local.renewed(asEpoch: max(epoch, former.epoch + 1))
+        context.spread(MemberTable.localPlace)
+        context.emit(.changed(.renewed(local, former: former)))
+        context.finish(into: &effects)
+    }
+
     /// Changes what the node says about itself.
     ///
     /// - Precondition: `weight` is positive and `zone` has at most 255 bytes.

@@ -49,7 +49,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     ) {
         self.replica = replica
         self.configuration = configuration
-        rpc = PeerRPC(local: local, clock: replica.clock, configuration: configuration)
+        rpc = PeerRPC(plane: number, local: local, clock: replica.clock, configuration: configuration)
         router = ReadRouter(replica: replica)
         reads = ReadCoordinator(replica: replica, configuration: configuration)
         boundedReads = BoundedReadCoordinator(replica: replica, configuration: configuration)
@@ -190,6 +190,22 @@ package struct DataPlane: ~Copyable, LinkOwner {
         rpc.flush()
     }
 
+    /// The ``Upkeep`` has done its part of a comparison.
+    package mutating func resume(
+        with result: ComparisonResult, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
+        switch result.content {
+        case .answer(let kind, let payload, let request, let link):
+            rpc.reply(kind: kind, to: request, on: link, at: now) { $0.writeBytes(payload.span) }
+        case .outcomes(let outcomes, let rest, let outbox):
+            sender.receive(outcomes, rest: rest, of: outbox, over: &rpc, at: now)
+        }
+        replica.sendNews(waking: &rpc.effects.wokenOutboxes)
+        rpc.flush()
+    }
+
     /// Another ownership was published.
     ///
     /// Connections to members that no longer take part are dropped, and what they were asked fails.
@@ -208,7 +224,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             // Answers to orders may be on their way from a member that has left, or to it; without them nobody knows what was decided.
             if writes.count + batcher.count > 0, !rpc.isSilent(address, at: now) {
                 let delay =
-                    replica.haveLeft(
+                    replica.completeness.haveLeft(
                         former.nodes(former.others.filter { former.addresses[Int($0)] == address }))
                     ? configuration.patience : configuration.probeDelay
                 rpc.set(.disconnect(address), at: now.instant + delay)
@@ -502,6 +518,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         kind: UInt8, _ payload: Span<UInt8>, on link: LinkID, at now: Moment,
         into effects: inout DataPlaneEffects
     ) throws(WireError) {
+        guard !replica.forgotten.contains(rpc.links.peer(of: link)) else { return }
         rpc.zone(at: rpc.links.address(of: link))?.count(
             receivedByteCount: FrameHeader.byteCount + payload.count)
         guard _slowPath(kind == DataKind.compressed) else {
@@ -560,8 +577,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case DataKind.watermark:
             try boundedReads.serveWatermark(message, &reader, over: &rpc, at: now)
         case DataKind.check: try responder.serveCheck(message, &reader, over: &rpc, at: now)
-        case DataKind.compare: try responder.serveQuestions(message, &reader, over: &rpc, at: now)
-        case DataKind.discard: try responder.serveDiscards(message, &reader, over: &rpc, at: now)
+        case DataKind.compare: try responder.serveQuestions(message, &reader, over: rpc, at: now)
+        case DataKind.discard: try responder.serveDiscards(message, &reader, over: rpc)
         case DataKind.request: try responder.serveRequests(message, &reader, over: &rpc)
         case DataKind.publish, DataKind.publishToShard:
             rpc.effects.messages.append(try reader.readChannelMessage(isSharded: kind != DataKind.publish))

@@ -18,6 +18,8 @@ package struct DataPlaneConfiguration: Hashable, Sendable {
     /// How many bytes of whole slots and of hints this plane sends in a second, and how many of slots it calls for from all others together,
     /// so that a hand-over leaves room for requests.
     package var handOverBytesPerSecond = 64 << 20
+    /// What this plane adds to the entries of slots that the node sends in a second, and to those that it calls for.
+    package var handOverEntriesPerSecond: Int { max(1, handOverBytesPerSecond / 600) }
     /// A slot with more entries than this is compared key by key.
     package var maximumVersionCount = RepairScheduler.maximumVersionCount
     /// Whether a new owner gets the slots first whose keys are read most.

@@ -73,7 +73,9 @@ package protocol NodeHost: AnyObject, Sendable {
     func reloadCredentials() throws(CredentialProblem)
 
     /// Leaves the cluster: tells the others, and returns when they know or `timeout` is over.
-    func leave(timeout: Duration) async
+    ///
+    /// While the handoff gets on, the timeout begins anew, up to the `limit`.
+    func leave(timeout: Duration, limit: Duration) async
 
     /// Ends the node; what is under way fails.
     func stop()

@@ -253,7 +253,12 @@ extension GridCache {
             set { member.dataPlane.link.connectTimeout = newValue }
         }
         /// How long a member that shuts down may take to hand off its slots and notify the others.
-        public var leaveTimeout = Duration.seconds(5)
+        ///
+        /// Unless you set it, these 5 seconds begin anew whenever the handoff makes progress, up to ``maximumLeaveTime``.
+        public var leaveTimeout = Duration.seconds(5) { didSet { hasFixedLeaveTimeout = true } }
+        /// How long a shutdown may go on while its handoff makes progress, if ``leaveTimeout`` is not set.
+        public var maximumLeaveTime = Duration.seconds(3_600)
+        package var hasFixedLeaveTimeout = false
         /// The maximum number of peer connections from one address.
         ///
         /// Several members may share an address, and each has one connection more than it has threads.

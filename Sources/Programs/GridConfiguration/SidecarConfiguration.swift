@@ -44,8 +44,15 @@ extension SidecarConfiguration {
         /// The setting `min_initial_members`.
         package var minimumInitialMemberCount = 1
         package var zone = ""
-        /// The setting `leave_timeout`.
-        package var leaveTimeout = Duration.seconds(10)
+        /// The setting `leave_timeout`; `nil` for `auto`.
+        package var leaveTimeout: Duration?
+        /// The setting `max_leave_time`.
+        package var maximumLeaveTime = Duration.seconds(3_600)
+
+        /// For how long a leave may make no progress, and how long it may take in all.
+        package var leaveTimes: (timeout: Duration, limit: Duration) {
+            (leaveTimeout ?? min(.seconds(10), maximumLeaveTime), leaveTimeout ?? maximumLeaveTime)
+        }
     }
 
     /// When members speak and when they give up.

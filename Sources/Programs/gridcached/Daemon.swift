@@ -254,7 +254,7 @@ struct Daemon {
                 log.level = level
                 return true
             },
-            end: { ordered.yield(.end(.operator)) })
+            end: { ordered.yield(.end(.operator(isRestart: $0))) })
         return AdministeredNode(
             cache: cache, driver: node, clients: server, version: programVersion, controls: controls
         ) {
@@ -274,26 +274,37 @@ struct Daemon {
         return .failure
     }
 
+    /// Whether the other members hold all that this node holds; the log tells.
+    private func maySkipHandoff() async -> Bool {
+        let obstacles = await cache.obstaclesToStopping
+        let event = LogEvent(.info, "node.restarting").with("skips_handoff", obstacles.isEmpty)
+        log.write(obstacles.first.map { event.with("reason", $0) } ?? event)
+        return obstacles.isEmpty
+    }
+
     private func end(_ ending: Ending) async -> ExitStatus {
-        let leaveTimeout = configuration.node.leaveTimeout
+        let (leaveTimeout, leaveLimit) = configuration.node.leaveTimes
         // Nobody is waited for who cannot ask whether the node is ready, or has no other node to turn to.
         let drainDelay =
             admin != nil && node.overview.liveMemberCount > 1 ? configuration.http.drainDelay : .zero
         let savingTimeout =
             node.snapshots == nil ? .zero : configuration.snapshot.shutdownTimeout + Self.storeTimeout
         supervisor.tell(
-            .stopping(within: drainDelay + savingTimeout + leaveTimeout + Self.closingTimeout),
+            .stopping(within: drainDelay + savingTimeout + leaveLimit + Self.closingTimeout),
             .status("leaving the cluster"))
         let status: ExitStatus
         switch ending {
         case .signal, .operator:
-            log.write(LogEvent(.info, "node.leaving").with(ending))
+            log.write(
+                LogEvent(.info, "node.leaving").with(ending)
+                    .with("estimated_seconds", node.estimatedLeaveTime.components.seconds))
             admin?.announceEnd()
             node.snapshots?.announceEnd()
             // Nothing cancels this task; a second signal ends the process.
             try? await Task.sleep(for: drainDelay)
+            let isRestart = ending.isRestart ? await maySkipHandoff() : false
             server?.stopAccepting(on: node)
-            await node.leave(timeout: leaveTimeout)
+            await node.leave(timeout: leaveTimeout, limit: leaveLimit, isRestart: isRestart)
             status = .success
         case .replaced(let winner):
             log.write(

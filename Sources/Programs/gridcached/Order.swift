@@ -20,10 +20,19 @@ enum Order: Sendable {
 enum Ending: Sendable {
     case signal(ControlSignal)
     /// Somebody asked for it by HTTP.
-    case `operator`
+    case `operator`(isRestart: Bool)
     case replaced(by: Member)
     /// A port cannot be served; `event` is how the log calls that.
     case failed(event: String, SocketError)
+
+    /// Whether a process of the same name is to follow at once.
+    var isRestart: Bool {
+        switch self {
+        case .signal(let signal): signal == .restart
+        case .operator(let isRestart): isRestart
+        case .replaced, .failed: false
+        }
+    }
 }
 
 extension Order {
@@ -58,6 +67,7 @@ extension ControlSignal: CustomStringConvertible {
         case .terminate: "SIGTERM"
         case .interrupt: "SIGINT"
         case .hangUp: "SIGHUP"
+        case .restart: "SIGUSR2"
         }
     }
 }

@@ -115,10 +115,22 @@ extension CommandSpecification {
             arguments throws(CommandProblem) in try NodeCommand(arguments).resume()
         },
         CommandSpecification(
-            "leave", ofNode,
+            "leave",
+            ofNode + [
+                Option(
+                    "--restart", "",
+                    "Skip the handoff if that is safe, because the node is started again at once.")
+            ],
             "Makes a node hand off its slots, leave the cluster and exit, as SIGTERM does. Returns when the "
                 + "node has exited."
-        ) { arguments throws(CommandProblem) in try NodeCommand(arguments).leave() },
+        ) { arguments throws(CommandProblem) in
+            try NodeCommand(arguments).leave(isRestart: arguments.contains("--restart"))
+        },
+        CommandSpecification(
+            "forget", followedBy: Operand(placeholder: "NAME"), ofNode,
+            "Makes the cluster stop waiting for a dead member, and so stop keeping tombstones for it. If the member "
+                + "returns all the same, it discards its entries and joins as a new one."
+        ) { arguments throws(CommandProblem) in try NodeCommand(arguments).forget(arguments.operand) },
         CommandSpecification(
             "invalidate", followedBy: Operand(placeholder: "TAG"), ofNode,
             "Invalidates all entries with a tag, in the whole cluster."

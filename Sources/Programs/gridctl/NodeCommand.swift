@@ -34,8 +34,8 @@ struct NodeCommand: Equatable {
     }
 
     static let standardAddress = "http://127.0.0.1:7980"
-    /// How long a node may take to hand over and to end, in seconds.
-    private static let leavingPatience = 120
+    /// How long a node may take to hand over and to end, in seconds: longer than its default limits.
+    private static let leavingPatience = 3_720
 
     let client: NodeClient
     /// Whether to print what the node answers rather than a table.
@@ -127,8 +127,8 @@ struct NodeCommand: Equatable {
     }
 
     /// Has the node end, and waits until nobody answers at its address.
-    func leave() throws(CommandProblem) -> CommandResult {
-        try client.ask("/v1/leave", by: "PUT")
+    func leave(isRestart: Bool) throws(CommandProblem) -> CommandResult {
+        try client.ask(isRestart ? "/v1/leave?restart=true" : "/v1/leave", by: "PUT")
         for _ in 0..<Self.leavingPatience {
             guard client.isAnswered else {
                 return CommandResult(text: "the node has left the cluster and exited")
@@ -136,6 +136,12 @@ struct NodeCommand: Equatable {
             sleep(1)
         }
         throw CommandProblem(message: "the node is still running after \(Self.leavingPatience) seconds")
+    }
+
+    /// Has all members give a failed one up for good.
+    func forget(_ name: String) throws(CommandProblem) -> CommandResult {
+        try client.ask("/v1/members/\(PercentCoding.segment(name.utf8))", by: "DELETE")
+        return CommandResult(text: "the member is forgotten; if it returns, it discards its entries")
     }
 
     /// Invalidates one of the `tags` or `namespaces`.

@@ -97,7 +97,10 @@ enum NodeReport {
                 separator: "\n")
         }
         let (members, copies) = (report["remaining_members"].count, report["remaining_copies"].count)
+        let seconds = report["estimated_leave_seconds"].count
         return "safe to stop \(name): \(members) other members keep \(copies) replicas of each key"
+            // Nodes up to 0.3.0 give no estimate.
+            + (seconds > 0 ? "\nthe handoff will take about \(seconds) s" : "")
     }
 
     static func hotKeys(of statistics: DocumentNode, limit: Int = .max) -> String {

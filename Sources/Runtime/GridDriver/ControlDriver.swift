@@ -18,12 +18,10 @@ final class ControlDriver: @unchecked Sendable {
     // `@unchecked Sendable`: `published`, `failed`, `refusals`, `memberObservers` and `readiness` are synchronised; every other use happens on the loop's
     // thread, as the machine's driver checks.
 
-    /// So many intervals after a sweep through all of the store began, the next one is due.
-    private static let sweepInterval = Duration.milliseconds(100)
-    private static let sweepIntervalCount = 10
-    /// How many entries are looked at in a step; for how long steps are made one after the other, and others have the thread then.
-    private static let sweepBudget = 2_048
-    private static let sweepTime = Duration.milliseconds(4)
+    /// How often clocks, deadlines and statistics are looked after.
+    private static let reviewInterval = Duration.milliseconds(100)
+    /// Problems are reported at every so many reviews.
+    private static let reviewsPerReport = 10
 
     let readiness = Readiness()
 
@@ -31,6 +29,7 @@ final class ControlDriver: @unchecked Sendable {
     private var configuration: NodeConfiguration { runtime.node }
     private let loop: EventLoop
     private let planes: [PlaneDriver]
+    private let upkeep: UpkeepDriver
     /// May be called from any thread.
     let observer: @Sendable (NodeOccurrence) -> Void
     private let published = Locked(NodeOverview())
@@ -45,11 +44,9 @@ final class ControlDriver: @unchecked Sendable {
     private var lacksCopies = false
     private var uncomparedSlotCount: UInt64 = 0
     private var listener: (any PeerListener)?
-    private var sweepTimer: LoopTimer?
+    private var reviewTimer: LoopTimer?
     private var pulseTimer: LoopTimer?
-    private var remainingSweepRestCount = 0
-    /// When the sweep began that is under way.
-    private var sweepBeganAt: Instant?
+    private var reviewCount = 0
     private var nextPlane = 0
     private var initialMembers: InitialMembers
     private var onLeft: (() -> Void)?
@@ -59,12 +56,13 @@ final class ControlDriver: @unchecked Sendable {
     private var soughtSeeds: Set<NodeAddress> = []
 
     init(
-        _ runtime: RuntimeConfiguration, on loop: EventLoop, planes: [PlaneDriver],
+        _ runtime: RuntimeConfiguration, on loop: EventLoop, planes: [PlaneDriver], upkeep: UpkeepDriver,
         observer: @escaping @Sendable (NodeOccurrence) -> Void
     ) {
         self.runtime = runtime
         self.loop = loop
         self.planes = planes
+        self.upkeep = upkeep
         self.observer = observer
         initialMembers = InitialMembers(minimumCount: runtime.minimumInitialMemberCount)
     }
@@ -128,7 +126,8 @@ final class ControlDriver: @unchecked Sendable {
             node.start(seeds: runtime.seeds, at: now, into: &effects)
         }
         publish()
-        sweep(replica)
+        review(replica)
+        upkeep.start()
         watchForStalls(of: replica)
     }
 
@@ -184,13 +183,25 @@ final class ControlDriver: @unchecked Sendable {
         }
     }
 
+    /// Gives a failed member up for good; from any thread.
+    func forget(memberNamed name: String) async -> Forgetting {
+        await withCheckedContinuation { continuation in
+            let isTaken = loop.submit { [self] in
+                let result = driver?.run { $0.forget(memberNamed: name, at: $1, into: &$2) }
+                publish()
+                continuation.resume(returning: result ?? .unknown)
+            }
+            if !isTaken { continuation.resume(returning: .unknown) }
+        }
+    }
+
     /// Has the overview brought up to date; from any thread.
     func publishSoon() { loop.submit { [weak self] in self?.publish() } }
 
     /// Leaves the cluster; from any thread.
     ///
-    /// Returns when the others know, or when `timeout` is over.
-    func leave(timeout: Duration) async {
+    /// Returns when the others know, or when `timeout` is over; that begins anew while the handoff gets on, up to the `limit`.
+    func leave(timeout: Duration, limit: Duration, isRestart: Bool) async {
         await withCheckedContinuation { continuation in
             let isTaken = loop.submit { [self] in
                 guard let driver else { return continuation.resume() }
@@ -207,12 +218,21 @@ final class ControlDriver: @unchecked Sendable {
                     timer.close()
                     continuation.resume()
                 }
-                timer.onFire = { [weak self] in self?.reportLeft() }
+                let patience = Node.handoffTime(within: timeout)
+                let farewell = timeout - patience
+                timer.onFire = { [weak self, weak timer] in
+                    guard let self else { return }
+                    let end = driver.inspect { $0.departureDueAt }.map { $0 + farewell }
+                    if let end, loop.now < end { timer?.arm(at: end) } else { reportLeft() }
+                }
                 timer.arm(at: loop.now + timeout)
                 // It begins by placing the slots.
                 loop.withoutHurry {
-                    let patience = Node.handoffTime(within: timeout)
-                    driver.run { $0.leave(handingOverFor: patience, at: $1, into: &$2) }
+                    driver.run {
+                        $0.leave(
+                            handingOverFor: patience, upTo: limit - farewell, isRestart: isRestart, at: $1,
+                            into: &$2)
+                    }
                 }
             }
             if !isTaken { continuation.resume() }
@@ -229,7 +249,7 @@ final class ControlDriver: @unchecked Sendable {
     func close() {
         wasStarted = true
         reportLeft()
-        sweepTimer?.close()
+        reviewTimer?.close()
         pulseTimer?.close()
         listener?.close()
         if let acceptor { acceptor.loop.submit { acceptor.close() } }
@@ -240,6 +260,7 @@ final class ControlDriver: @unchecked Sendable {
     // MARK: Private
 
     private func perform(_ effects: NodeEffects) {
+        upkeep.wakeIfWanted()
         if !effects.changes.isEmpty {
             let memberObservers = memberObservers.withLock { $0 }
             for change in effects.changes {
@@ -258,7 +279,7 @@ final class ControlDriver: @unchecked Sendable {
         }
         // Behind the ownership, which the planes must know first.
         wake(effects.wokenOutboxes)
-        let isRevised = effects.viewRevision > publishedRevision
+        let isRevised = effects.viewRevision > publishedRevision || effects.hasForgottenMembers
         guard !effects.changes.isEmpty || isRevised || effects.ownership != nil || onLeft != nil else {
             return
         }
@@ -349,17 +370,19 @@ final class ControlDriver: @unchecked Sendable {
         timer.arm(at: loop.now + interval)
     }
 
-    private func sweep(_ replica: Replica) {
+    private func review(_ replica: Replica) {
         let timer = LoopTimer(on: loop)
-        sweepTimer = timer
+        reviewTimer = timer
         timer.onFire = { [weak self, weak timer] in
             guard let self, let timer else { return }
             reviewClock(of: replica)
-            let pause = loop.withoutHurry { sweepExpired(of: replica) }
+            upkeep.advance(to: replica.prepareSweep(at: Moment(instant: loop.now, wall: replica.wall)))
             publishStatistics()
-            timer.arm(at: SystemClock().monotonic + pause)
+            reviewCount += 1
+            if reviewCount.isMultiple(of: Self.reviewsPerReport) { reportProblems(of: replica) }
+            timer.arm(at: loop.now + Self.reviewInterval)
         }
-        timer.arm(at: loop.now + Self.sweepInterval)
+        timer.arm(at: loop.now + Self.reviewInterval)
     }
 
     /// Reports a wall clock that is behind by more than the permitted offset, and that it has caught up.
@@ -371,31 +394,6 @@ final class ControlDriver: @unchecked Sendable {
         }
         isClockBehind.toggle()
         observer(.clockCorrected(by: correction))
-    }
-
-    /// Goes on with the sweep; returns how long to wait before the next time.
-    ///
-    /// However much has expired, the sweep goes on until it is done. It takes half of the thread's time, and most of it once the
-    /// next one is due: then entries expire faster than they are removed.
-    private func sweepExpired(of replica: Replica) -> Duration {
-        guard remainingSweepRestCount == 0 else {
-            remainingSweepRestCount -= 1
-            return Self.sweepInterval
-        }
-        let start = SystemClock().monotonic
-        let beginning = sweepBeganAt ?? start
-        sweepBeganAt = beginning
-        let intervalCount = Int(start.elapsed(since: beginning) / Self.sweepInterval)
-        while SystemClock().monotonic.elapsed(since: start) < Self.sweepTime {
-            let now = Moment(instant: loop.now, wall: replica.wall)
-            if replica.sweep(budget: Self.sweepBudget, at: now).didCompleteRound {
-                sweepBeganAt = nil
-                reportProblems(of: replica)
-                remainingSweepRestCount = max(0, Self.sweepIntervalCount - intervalCount - 1)
-                return remainingSweepRestCount == 0 ? Self.sweepTime : Self.sweepInterval
-            }
-        }
-        return intervalCount < Self.sweepIntervalCount ? Self.sweepTime : Self.sweepTime / 4
     }
 
     private func reportProblems(of replica: Replica) {

@@ -1,12 +1,19 @@
 private import GridRuntime
 
 extension NodeDriver {
+    private var allLoops: [EventLoop] { loops.loops + [controlLoop, upkeep.loop] }
+
+    /// For each thread the longest time lately for which it did not return to its sockets and timers.
+    package var longestStalls: [(thread: String, duration: Duration)] {
+        allLoops.map { ($0.name, $0.longestStall) }
+    }
+
     /// Whether every thread of the node does what it is asked to within `limit`.
     ///
     /// It depends on no other member: a node that is cut off is alive.
     package func isAlive(within limit: Duration) async -> Bool {
         let (beats, beat) = AsyncStream.makeStream(of: Void.self)
-        let loops = loops.loops + [controlLoop]
+        let loops = allLoops
         for loop in loops where !loop.submit({ beat.yield() }) { return false }
         return await withTaskGroup { group in
             group.addTask {

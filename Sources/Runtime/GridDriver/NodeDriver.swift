@@ -13,8 +13,8 @@ import GridTransport
 package import GridVersioning
 private import Synchronization
 
-/// A running node: the control plane on a loop of its own, a data plane on each of the others, and the port that peers
-/// use.
+/// A running node: the control plane and the background work on a loop each, a data plane on each of the others, and the port
+/// that peers use.
 ///
 /// Everything here may be called from any thread, unless it says otherwise.
 package final class NodeDriver: Sendable {
@@ -32,6 +32,7 @@ package final class NodeDriver: Sendable {
     private let listener: any PeerListener
     /// Shared with no data plane: a thread that a transfer keeps busy has to wait for a processor, and so would a probe.
     let controlLoop = EventLoop(name: "grid-control", runsPromptly: true)
+    let upkeep: UpkeepDriver
     private let control: ControlDriver
     private let channels = ChannelFeed()
     private let snapshotWorkers: EventLoopGroup?
@@ -68,8 +69,9 @@ package final class NodeDriver: Sendable {
             readsFromPrimary: configuration.node.readsFromPrimary)
         loops = EventLoopGroup(count: configuration.loopCount, name: "grid")
         planes = loops.loops.map { PlaneDriver(on: $0) }
+        upkeep = UpkeepDriver(of: replica, planes: planes)
         control = ControlDriver(
-            configuration, on: controlLoop, planes: planes, observer: observer)
+            configuration, on: controlLoop, planes: planes, upkeep: upkeep, observer: observer)
         guard let settings = configuration.snapshots else {
             (snapshots, snapshotWorkers) = (nil, nil)
             return
@@ -97,14 +99,16 @@ package final class NodeDriver: Sendable {
         do throws(SocketError) {
             try loops.start()
             try controlLoop.start()
+            try upkeep.loop.start()
             try snapshotWorkers?.start()
         } catch {
             loops.stop()
             controlLoop.stop()
+            upkeep.loop.stop()
             throw error
         }
         let (replica, configuration, control, listener) = (replica, configuration, control, listener)
-        let channels = channels
+        let (channels, upkeep) = (channels, upkeep)
         for (number, plane) in planes.enumerated() {
             plane.loop.submit {
                 let machine = DataPlane(
@@ -113,7 +117,8 @@ package final class NodeDriver: Sendable {
                 let timeout = configuration.node.dataPlane.link.connectTimeout
                 let transport = control.makeTransport(on: plane.loop, connectTimeout: timeout)
                 plane.start(
-                    machine, over: transport, channels: channels, onTraced: { control.observer(.traced($0)) },
+                    machine, over: transport, channels: channels, upkeep: upkeep,
+                    onTraced: { control.observer(.traced($0)) },
                     onWoken: { control.wake($0, and: $1) }, onDissent: { control.compareView(with: $0) })
             }
         }
@@ -249,17 +254,38 @@ package final class NodeDriver: Sendable {
     /// - Returns: `false` when the node was stopped, or the task cancelled, before that.
     package func waitUntilReady() async -> Bool { await control.readiness.wait() }
 
+    /// Has all members give a failed one up for good, so that they keep no tombstones for it.
+    package func forget(memberNamed name: String) async -> Forgetting {
+        await control.forget(memberNamed: name)
+    }
+
+    /// About how long a leave would take now, on machines that are not busy otherwise.
+    package var estimatedLeaveTime: Duration {
+        let statistics = replica.store.statistics
+        let senderCount = min(planes.count, replica.ownership.addresses.count - 1)
+        guard senderCount > 0 else { return .zero }
+        let dataPlane = configuration.node.dataPlane
+        let rate = max(1, dataPlane.handOverBytesPerSecond) * senderCount
+        let entryRate = dataPlane.handOverEntriesPerSecond * planes.count
+        return .seconds(1 + max(statistics.arenaByteCount / rate, statistics.liveEntryCount / entryRate))
+    }
+
     // MARK: End
 
     /// Leaves the cluster: tells the others, and returns when they know or `timeout` is over.
     ///
-    /// If all members leave and keep snapshots, they save one instead.
-    package func leave(timeout: Duration) async {
+    /// While the handoff gets on, the timeout begins anew, up to the `limit`. If all members leave and keep snapshots, they save one instead.
+    package func leave(timeout: Duration, limit: Duration = .zero) async {
+        await leave(timeout: timeout, limit: limit, isRestart: false)
+    }
+
+    /// The same; a restart leaves the slots to their other owners, which have to be synced.
+    package func leave(timeout: Duration, limit: Duration, isRestart: Bool) async {
         let isRunning = life.withLock { if case .running = $0 { true } else { false } }
         guard isRunning, case .handOff(let extraTime) = await snapshots?.close() ?? .handOff(extraTime: .zero)
         else { return }
         for plane in planes { await plane.sendHeldMessages() }
-        await control.leave(timeout: timeout + extraTime)
+        await control.leave(timeout: timeout + extraTime, limit: limit + extraTime, isRestart: isRestart)
         await snapshots?.noteDeparture()
     }
 
@@ -284,6 +310,7 @@ package final class NodeDriver: Sendable {
             for plane in planes { plane.loop.submit { plane.close() } }
         }
         controlLoop.stop()
+        upkeep.loop.stop()
         loops.stop()
         snapshotWorkers?.stop()
     }

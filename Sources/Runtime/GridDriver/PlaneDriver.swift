@@ -47,6 +47,7 @@ package final class PlaneDriver: @unchecked Sendable {
     /// Begins on the loop's thread.
     func start(
         _ plane: consuming DataPlane, over transport: LinkTransport, channels: ChannelFeed,
+        upkeep: UpkeepDriver,
         onTraced: @escaping (TracedRequest) -> Void, onWoken: @escaping ([Outbox], [LockWaiter]) -> Void,
         onDissent: @escaping (NodeAddress) -> Void
     ) {
@@ -57,6 +58,7 @@ package final class PlaneDriver: @unchecked Sendable {
             }
             if let dissenter = effects.dissenter { onDissent(dissenter) }
             if effects.hasOpenRequestBatches { gather() }
+            upkeep.wakeIfWanted()
             for index in effects.completed.indices {
                 complete(
                     effects.completed[index].operation,

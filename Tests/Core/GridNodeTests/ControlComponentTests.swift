@@ -116,6 +116,30 @@ struct HandoffTests {
         #expect(syncedAt == (second < 69 ? second + 10 : 259))
     }
 
+    @Test("A member that has not reported its delivery is asked every ten seconds")
+    func reportsLate() {
+        let ownership = makeOwnership(local: 0, count: 2)
+        var handoff = Handoff(replica: replica, configuration: NodeConfiguration(identity: identity(0)))
+        var effects = NodeEffects()
+        handoff.publish(ownership, hasLeft: false, at: start, into: &effects)
+        handoff.unsettleEverything(at: start)
+        var syncedAt: Int?
+
+        for now in 1...300 where syncedAt == nil {
+            guard let called = handoff.ownersToHear(in: founder(), at: moment(after: now).instant) else {
+                continue
+            }
+            handoff.settle(despite: [], keepsStrays: true, at: moment(after: now))
+            if replica.slots.settledCount == replica.slots.ownedCount { syncedAt = now }
+            guard !handoff.membersToAsk(called: called, at: moment(after: now).instant).isEmpty, now > 100
+            else { continue }
+            handoff.noteDelivery(
+                by: identity(1).node, placedAs: ownership.table.fingerprint, knowingEverybody: true)
+        }
+
+        #expect((101...120).contains(syncedAt ?? 0))
+    }
+
     @Test("A slot goes on syncing while its former owner is silent, although that owns it no longer")
     func silentPredecessor() {
         let ownership = makeOwnership(local: 0, count: 3, replicaCount: 1)

@@ -290,4 +290,22 @@ struct DataPlaneReadTests {
         #expect(cluster.ask(.read(key: key, level: .one), at: 0) == .failed(.shuttingDown))
         #expect(cluster.write("v", key, at: 0) == .failed(.shuttingDown))
     }
+
+    @Test(
+        "With read_from_primary a quorum includes a slow primary, and does without a silent one",
+        arguments: [false, true])
+    func quorumWithPrimary(isSilent: Bool) {
+        let cluster = PlaneCluster(replicaCount: 3, readsFromPrimary: true)
+        let key = cluster.key(ownedBy: [0, 1, 2])
+        for member in 0...2 { cluster.plant("old", key, at: member, age: .seconds(60)) }
+        #expect(cluster.read(key, .all, at: 2) == "old")
+        cluster.plant("new", key, at: 0)
+        cluster.wire.stations[0].isDeaf = true
+
+        let read = cluster.begin(.read(key: key, level: .quorum), at: 2)
+        cluster.wire.advance(by: .milliseconds(isSilent ? 450 : 100))
+        let early = cluster.text(cluster.answer(to: read, at: 2))
+
+        #expect(early == (isSilent ? "old" : nil))
+    }
 }

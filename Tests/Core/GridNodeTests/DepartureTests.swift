@@ -82,4 +82,26 @@ struct DepartureTests {
         #expect(unfinished.keyCount == 0)
         #expect(steps(until: .milliseconds(7_510)) == [.announce(unfinished: [unfinished])])
     }
+
+    @Test(
+        "A handoff that gets on has time up to the limit, and one that stalls only its patience",
+        arguments: [(30, 100, 37), (90, 60, 59), (30, 0, 7)])
+    func progress(progressSeconds: Int, limit: Int, resignsAfter: Int) throws {
+        let outbox = try #require(makeOwnership(local: 0, count: 2).outboxes[1])
+        _ = outbox.enqueue(.all, for: .handOver)
+        var departure = Departure(at: .zero, patience: .seconds(8), limit: .seconds(limit))
+
+        let second = (0...200).first { second in
+            if second <= progressSeconds {
+                outbox.finishComparison(
+                    of: KeySlot(index: UInt16(second)), isHandOver: true, lacking: .nothing)
+            }
+            while let step = departure.nextStep(sendingThrough: [outbox], at: .zero + .seconds(second)) {
+                if step == .resign { return true }
+            }
+            return false
+        }
+
+        #expect(second == resignsAfter)
+    }
 }

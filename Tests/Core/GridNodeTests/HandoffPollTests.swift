@@ -53,4 +53,19 @@ struct HandoffPollTests {
 
         #expect(isDelivered == [false, true])
     }
+
+    @Test("A hundred members are asked in turns, and end the wait like a few")
+    func many() {
+        let ownership = makeOwnership(local: 0, count: 100)
+        var poll = HandoffPoll(ownership, at: .zero)
+
+        let asked = [1, 2].map { poll.takeDue(at: .zero + .seconds($0)) }
+        let isOver = (1..<100).map {
+            poll.noteDelivery(by: identity($0).node, placedAs: ownership.table.fingerprint)
+        }
+
+        #expect(asked.map(\.count) == [64, 64])
+        #expect(Set(asked.joined()).count == 99)
+        #expect(isOver.firstIndex(of: true) == 98)
+    }
 }

@@ -47,4 +47,21 @@ struct HorizonAgreementTests {
         #expect(horizon.takeHeard(placedAs: 7) == stamp(5))
         #expect(horizon.takeHeard(placedAs: 7) == nil)
     }
+
+    @Test(
+        "Nobody waits for the fixed time once every member has compared its copies since the latest placement"
+    )
+    func compared() {
+        var horizon = HorizonAgreement(comparingTime: .seconds(660))
+        var reports = [progress(130, placedAt: 90), progress(130, placedAt: 100)]
+        reports[1].comparedSince = stamp(120).wall
+        _ = horizon.receive(reports[1], from: 1, of: 2)
+
+        let stamps = [0, 95, 104, 105].map { (second: UInt64) in
+            reports[0].comparedSince = stamp(second).wall
+            return horizon.receive(reports[0], from: 0, of: 2)
+        }
+
+        #expect(stamps == [nil, nil, nil, stamp(130)])
+    }
 }

@@ -2,6 +2,7 @@ import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
+import GridPlacement
 import GridReplication
 import GridStore
 import GridVersioning
@@ -287,5 +288,21 @@ struct HotCacheTests {
         let message = try reader.readNewsMessage()
 
         #expect(message.news.map(\.keyHash) == [7] && message.position == nil && message.leaseEnd == nil)
+    }
+
+    @Test("Copies outlast a placement that only a guest has caused", arguments: [true, false])
+    func guest(isKept: Bool) {
+        let old = cluster.replicas[2].ownership
+        let table = PlacementTable(
+            members: old.table.members + [RingMember(id: identity(3).node, weight: 0)],
+            configuration: old.table.configuration)
+        let outbox = Outbox(peer: identity(3).node, address: identity(3).address, number: 3)
+
+        cluster.replicas[2].publish(
+            Ownership(
+                table: table, localIndex: 2, addresses: old.addresses + [identity(3).address],
+                outboxes: old.outboxes + [outbox], keepingCopiesOf: isKept ? old : nil))
+
+        #expect(copy == (isKept ? "old" : nil))
     }
 }

@@ -121,19 +121,19 @@ struct PacingTests {
     }
 
     @Test(
-        "Batches of slots grow on a link of any latency, and shrink when a queue forms", arguments: [1, 200])
+        "Batches of slots grow on a link of any latency, and shrink when a queue forms", arguments: [5, 200])
     func window(latency: Int) {
         var window = HandoffWindow()
         window.sentSlots(byteCount: 10, in: .init(rawValue: 1), at: .zero)
 
-        let limits = [0, 5, 0, 0, 0, 0, 0, 0, 50, 50, 50, 50, 0].map { delay in
+        let limits = ([0, 5] + Array(repeating: 0, count: 14) + [50, 50, 50, 50, 50, 0]).map { delay in
             window.confirmed(after: .milliseconds(latency + delay), at: .zero)
             return window.byteLimit(atMost: 80)
         }
         window.confirmed(after: .milliseconds(latency), at: .zero + .seconds(5))
 
-        #expect(limits == [20, 30, 40, 50, 60, 70, 80, 80, 40, 20, 10, 10, 20])
-        #expect(window.byteLimit(atMost: 80) == 10)
+        #expect(limits == Array(stride(from: 10, through: 80, by: 5)) + [80, 40, 20, 10, 5, 5, 10])
+        #expect(window.byteLimit(atMost: 80) == 5)
     }
 
     @Test("A large entry of a handoff is confirmed before the next is sent, and single changes do not wait")
@@ -226,5 +226,32 @@ struct PacingTests {
         var limit = RateLimit(countPerSecond: 0)
         let isLetThrough = limit.take(at: Instant(nanoseconds: 1_000_000_000_000))
         #expect(!isLetThrough)
+    }
+
+    @Test("On a short link batches shrink at a queue of more than a millisecond")
+    func shortLink() {
+        var window = HandoffWindow()
+        window.sentSlots(byteCount: 10, in: .init(rawValue: 1), at: .zero)
+
+        let limits = [200, 200, 1_200, 1_300].map {
+            window.confirmed(after: .microseconds($0), at: .zero)
+            return window.byteLimit(atMost: 80)
+        }
+
+        #expect(limits == [10, 15, 20, 10])
+    }
+
+    @Test(
+        "The planes of a node share one limit on the entries that it sends, and one on those that it calls for"
+    )
+    func entries() {
+        let pace = EntryPace()
+        for _ in 0..<2 { pace.addPlane(entriesPerSecond: 500) }
+        let start = Instant.zero + .seconds(1)
+
+        pace.noteSent(300, at: start)
+
+        #expect([199, 201].map { pace.maySend(at: start + .milliseconds($0)) } == [false, true])
+        #expect([50, 150].map { pace.pause(afterPulling: $0, at: start)?.wholeMilliseconds } == [nil, 100])
     }
 }

@@ -67,6 +67,8 @@ final class PlaneCluster {
     let replicas: [Replica]
     /// Whether request batches stay open until ``sendRequestBatches(at:)``.
     var holdsBatches = false
+    /// Whether comparisons wait until ``runUpkeep(at:)``.
+    var holdsUpkeep = false
     private(set) var answers: [Int: [OperationID: CacheAnswer]] = [:]
     /// What each member was asked for clients that trace their requests.
     private(set) var traced: [Int: [TracedRequest]] = [:]
@@ -132,6 +134,13 @@ final class PlaneCluster {
         for waiter in effects.wokenWaiters { wire.run(number) { $0.resume(waiter, at: $1, into: &$2) } }
         for outbox in effects.wokenOutboxes {
             wire.run(number) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        }
+        if !holdsUpkeep { runUpkeep(at: number) }
+    }
+
+    func runUpkeep(at number: Int) {
+        while case .compared(let result) = replicas[number].upkeep.step(at: replicas[number]) {
+            wire.run(number) { $0.resume(with: result, at: $1, into: &$2) }
         }
     }
 

@@ -88,7 +88,7 @@ struct TakeoverTests {
         cluster.wire.advance(by: .seconds(1))
         for number in 0..<3 { cluster.place(number, on: 4) }
         let slot = KeySlot(of: key.span)
-        cluster.replicas[1].store.remove(slot: slot)
+        cluster.replicas[1].store.removeAll(in: SlotSet([slot]))
         cluster.replicas[1].slots.disposed(of: .all)
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[3])
         _ = outbox.enqueue(key.span, in: slot)

@@ -49,6 +49,23 @@ struct ZoneRoutingTests {
         cluster.wait(for: .update(EntryUpdate(key: key, operation), concern: .one), at: number)
     }
 
+    @Test("A near owner does not stamp a write that has been held up until another owner took it")
+    func lateWrite() throws {
+        let near = Int(try #require(cluster.replicas[5].ownership.nearestOwner(of: KeySlot(of: key.span))))
+        cluster.wire.stations[near].isDeaf = true
+        let write = cluster.begin(
+            .update(EntryUpdate(key: key, value: .store(bytes("late"))), concern: .local), at: 5)
+        cluster.wire.advance(by: .milliseconds(900))
+        #expect(cluster.answer(to: write, at: 5) == applied)
+        #expect(cluster.write("next", key, at: 0) == applied)
+        cluster.wire.advance(by: .seconds(1))
+
+        cluster.wire.undeafen(near)
+        cluster.wire.advance(by: .seconds(10))
+
+        #expect([0, 3, 4].map { cluster.held(key, at: $0) } == ["next", "next", "next"])
+    }
+
     @Test("Hits and misses are answered within the zone")
     func reads() {
         #expect(read(key) == "missing")

@@ -81,6 +81,19 @@ struct OutboxDeliveryTests {
         #expect(try outbox.takeBatch(1, from: store)?.keys == [a])
     }
 
+    @Test("A handoff goes on in the slots that the member still owns")
+    func partlyCancelled() throws {
+        try store.put(bytes("1"), a, version(1))
+        let other = KeySlot(index: commonSlot.index ^ 1)
+        _ = outbox.enqueue(SlotSet([commonSlot, other]), for: .handOver)
+        _ = outbox.beginComparison()
+
+        outbox.cancelHandOvers(except: SlotSet([commonSlot]))
+        outbox.abandonComparison()
+
+        #expect(outbox.beginComparison()?.slots == SlotSet([commonSlot]))
+    }
+
     @Test("The news that a new owner has all of some slots is told again when it was lost")
     func lostNews() throws {
         _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)

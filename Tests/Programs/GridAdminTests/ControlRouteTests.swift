@@ -9,6 +9,7 @@ struct ControlRouteTests {
     private final class Program: Sendable {
         let level = Locked("info")
         let isEnding = Locked(false)
+        let isRestarting = Locked(false)
 
         var controls: ProgramControls {
             ProgramControls(
@@ -17,7 +18,11 @@ struct ControlRouteTests {
                     guard ["info", "debug"].contains(name) else { return false }
                     self.level.withLock { $0 = name }
                     return true
-                }, end: { self.isEnding.withLock { $0 = true } })
+                },
+                end: { isRestart in
+                    self.isEnding.withLock { $0 = true }
+                    self.isRestarting.withLock { $0 = isRestart }
+                })
         }
     }
 
@@ -56,6 +61,15 @@ struct ControlRouteTests {
         #expect(!program.isEnding.withLock { $0 } && !readiness.isDrained)
 
         #expect(ask("PUT", "/v1/leave").status == .noContent)
-        #expect(program.isEnding.withLock { $0 })
+        #expect(program.isEnding.withLock { $0 } && !program.isRestarting.withLock { $0 })
+    }
+
+    @Test("A leave can be for a restart")
+    func restart() {
+        #expect(ask("PUT", "/v1/leave?restart=soon").status == .badRequest)
+        #expect(!program.isEnding.withLock { $0 })
+
+        #expect(ask("PUT", "/v1/leave?restart=true").status == .noContent)
+        #expect(program.isRestarting.withLock { $0 })
     }
 }

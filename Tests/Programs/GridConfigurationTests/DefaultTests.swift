@@ -31,7 +31,7 @@ struct DefaultTests {
             lines == [
                 "local_node_id <host name>-<port>", "local_address 127.0.0.1:7946", "cluster_name gridcache",
                 "seed_addrs ", "min_initial_members 1", "zone ", "weight 1", "insecure false", "io_threads 0",
-                "leave_timeout 10s",
+                "leave_timeout auto", "max_leave_time 1h",
                 "gossip_interval 200ms", "probe_interval 1s", "failure_timeout 1s", "suspect_timeout 1s500ms",
                 "replica_count 3", "virtual_nodes 256", "batch_threshold 64", "batch_window 1ms",
                 "maximum_clock_offset 500ms", "hand_over_mb_per_sec 64",

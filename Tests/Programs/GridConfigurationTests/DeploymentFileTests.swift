@@ -57,13 +57,18 @@ struct DeploymentFileTests {
             ("kubernetes/sidecar.yaml", "terminationGracePeriodSeconds: "),
         ])
     func timeToStop(file: String, setting: String) throws {
-        let line = try #require(try Self.lines(of: "configs/deploy/\(file)").first { $0.contains(setting) })
+        let lines = try Self.lines(of: "configs/deploy/\(file)")
+        let line = try #require(lines.first { $0.contains(setting) })
         let seconds = try #require(line.firstMatch(of: /(\d+)s?$/).flatMap { Int($0.output.1) })
 
         let standard = SidecarConfiguration()
-        #expect(
-            .seconds(seconds) > standard.http.drainDelay + standard.snapshot.shutdownTimeout
-                + standard.node.leaveTimeout)
+        // Only systemd lets the node ask for more time.
+        let minutes = lines.joined().firstMatch(of: /(?i)max_leave_time: (\d+)m/).flatMap { Int($0.output.1) }
+        let leaveTime =
+            file.hasPrefix("systemd")
+            ? standard.node.leaveTimes.timeout
+            : minutes.map { .seconds($0 * 60) } ?? standard.node.leaveTimes.limit
+        #expect(.seconds(seconds) > standard.http.drainDelay + standard.snapshot.shutdownTimeout + leaveTime)
     }
 
     @Test(

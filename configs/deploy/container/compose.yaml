@@ -11,8 +11,8 @@ x-node: &node
     dockerfile: configs/deploy/container/Containerfile
   image: gridcached
   restart: on-failure
-  # Covers snapshot.shutdown_timeout (one minute by default) and the handoff.
-  stop_grace_period: 120s
+  # Covers snapshot.shutdown_timeout (one minute by default) and max_leave_time.
+  stop_grace_period: 600s
   secrets: [secret]
   # Asks /readyz, so that an app can depend on a node with "condition: service_healthy". The image has no HTTP client but bash.
   healthcheck:
@@ -27,6 +27,7 @@ x-node: &node
 
 x-settings: &settings
   GRIDCACHE_CLUSTER_NAME: compose
+  GRIDCACHE_MAX_LEAVE_TIME: 8m
   GRIDCACHE_SEED_ADDRS: a:7946,b:7946
   GRIDCACHE_MIN_INITIAL_MEMBERS: "2"
   GRIDCACHE_NETWORK_BIND_ADDR: 0.0.0.0:7946

@@ -13,6 +13,7 @@ data:
     replica_count: 3
     # A majority of the replicas: a pod that cannot join stays unready, which stops a rollout. Use 1 for a single pod.
     min_initial_members: 2
+    max_leave_time: 8m
     # The network policy below restricts clients; members authenticate with the shared secret.
     insecure: true
     network:
@@ -76,8 +77,8 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "7980"
     spec:
-      # The drain delay, snapshot.shutdown_timeout (one minute by default), ten seconds for handoff, and a margin.
-      terminationGracePeriodSeconds: 120
+      # The drain delay, snapshot.shutdown_timeout (one minute by default), max_leave_time, and a margin.
+      terminationGracePeriodSeconds: 600
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001

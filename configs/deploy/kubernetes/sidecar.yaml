@@ -15,6 +15,7 @@ data:
     replica_count: 3
     # A majority of the replicas. Use 1 if the app may run as a single pod.
     min_initial_members: 2
+    max_leave_time: 1m
     network:
       bind_addr: 0.0.0.0:7946
       secret_file: /etc/gridcached-secret/secret
@@ -56,8 +57,8 @@ spec:
     metadata:
       labels: {app: app}
     spec:
-      # The app's own shutdown, then snapshot.shutdown_timeout (one minute by default), the handoff and a margin.
-      terminationGracePeriodSeconds: 150
+      # The app's own shutdown, then snapshot.shutdown_timeout (one minute by default), max_leave_time and a margin.
+      terminationGracePeriodSeconds: 210
       securityContext:
         fsGroup: 10001
       initContainers:

@@ -37,23 +37,37 @@ struct Departure: Sendable {
     /// How long the answers to the last orders of peers may take; writes to the slots of this node wait meanwhile.
     private static let resignationTime = Duration.milliseconds(20)
 
-    private let patienceEndsAt: Instant
-    /// When it resigns at the latest; the last eighth is for delivering the writes that it has acknowledged as a primary.
-    private let handoffEndsAt: Instant
-    /// The last quarter is for what users wrote until then.
-    private let servesUntil: Instant
+    /// When it announces its departure at the latest, unless its handoff gets on before.
+    private(set) var patienceEndsAt: Instant
+    /// Whether the node returns at once under its name.
+    let isRestart: Bool
+    private let patience: Duration
+    /// How far a handoff that gets on may postpone that.
+    private let latestEnd: Instant
+    private var progress: UInt64 = 0
     private var looksAt: Instant
     private var noticeDueAt = Instant.zero
     private var phase: Phase
     /// What the outboxes have to deliver in this phase; what comes later does not count, or steady load would keep the node.
     private var marks: [(outbox: Outbox, mark: UInt64)]?
 
-    init(at now: Instant, patience: Duration) {
+    /// The `patience` begins anew whenever the handoff gets on, as long as it then ends within the `limit`.
+    init(at now: Instant, patience: Duration, limit: Duration = .zero, isRestart: Bool = false) {
+        self.patience = patience
+        self.isRestart = isRestart
         patienceEndsAt = now + patience
-        handoffEndsAt = now + max(.zero, patience - max(patience / 8, Self.answerTime))
-        servesUntil = now + patience * 3 / 4
+        latestEnd = now + max(patience, limit)
         looksAt = now
         phase = .gathering(until: now + min(Self.gatheringTime, patience / 8))
+    }
+
+    /// When it resigns at the latest; the last eighth is for delivering the writes that it has acknowledged as a primary.
+    private var handoffEndsAt: Instant { end(before: min(patience, max(patience / 8, Self.answerTime))) }
+    /// The last quarter is for what users wrote until then.
+    private var servesUntil: Instant { end(before: patience / 4) }
+
+    private func end(before reserve: Duration) -> Instant {
+        Instant(nanoseconds: patienceEndsAt.nanoseconds - reserve.wholeNanoseconds)
     }
 
     /// Whether the slots are placed without this node.
@@ -87,6 +101,8 @@ struct Departure: Sendable {
             phase = .handingOver
             return .beginHandoff
         case .handingOver:
+            let latest = outboxes.reduce(0) { $0 + $1.handOverProgress }
+            if exchange(&progress, with: latest) < latest { patienceEndsAt = min(now + patience, latestEnd) }
             guard undelivered(of: outboxes).isEmpty || servesUntil <= now else { return nil }
             phase = .refusing(since: now)
             return .refuseRequests

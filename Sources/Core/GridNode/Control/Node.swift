@@ -33,7 +33,7 @@ package struct Node: ~Copyable, LinkOwner {
         static let horizon: UInt8 = 19
         /// The ``GridStore/FlushFences`` of the sender.
         static let fences: UInt8 = 20
-        /// The sender is handing over in order to leave; it has no content.
+        /// The sender is handing over in order to leave; a byte follows if it restarts.
         static let departure: UInt8 = 21
         /// Asks, with a placement's fingerprint, whether the receiver has handed over all that it has for the sender.
         static let handoffQuestion: UInt8 = 22
@@ -41,7 +41,12 @@ package struct Node: ~Copyable, LinkOwner {
         static let handoffAnswer: UInt8 = 23
         /// The selection of keyspace notifications, as a ``GridReplication/StampedSetting``.
         static let keyEvents: UInt8 = 24
+        /// The ``ForgottenMembers``.
+        static let forgotten: UInt8 = 25
     }
+
+    /// By when the members that reach each other have heard that one is dead and forgotten.
+    private static let forgettingTime = Duration.seconds(30)
 
     package let configuration: NodeConfiguration
     package let replica: Replica
@@ -57,6 +62,7 @@ package struct Node: ~Copyable, LinkOwner {
     private var tombstones: TombstoneGC
     private var fenceGossip = FenceGossip()
     private var settingGossip = SettingGossip()
+    private var forgottenGossip = ToldLinks<UInt64>()
     private var refusals = SeedRefusals()
     /// The incarnation with which this node last contradicted a rumour about itself.
     private var spokenUpAs: UInt64 = 0
@@ -112,8 +118,10 @@ package struct Node: ~Copyable, LinkOwner {
         }
     }
 
-    /// Everybody who is known, in the order of their identities.
-    package var members: [Member] { membership.members }
+    /// Everybody who is known and not forgotten, in the order of their identities.
+    package var members: [Member] {
+        membership.members.filter { [replica] in !replica.forgotten.contains($0.id) }
+    }
 
     /// The node's name and its present epoch, which is above the configured one if a former process had a higher one.
     package var id: NodeID { membership.local.id }
@@ -176,16 +184,23 @@ package struct Node: ~Copyable, LinkOwner {
     /// Goes away on purpose: hands what this node owns over to those who own it next, then tells the others.
     ///
     /// It places the slots as if this node had no weight, and waits until the owners have confirmed everything that
-    /// waits in the outboxes, for `patience` at most. Meanwhile it stays the primary of its slots, and passes on what peers
-    /// send; users are refused once the node is about to say good-bye.
+    /// waits in the outboxes, for `patience` at most, or up to the `limit` while the handoff gets on. Meanwhile it stays the primary of
+    /// its slots, and passes on what peers send; users are refused once the node is about to say good-bye.
+    ///
+    /// A restart hands off only the slots that have no other owner, so the caller makes sure that the other owners are synced.
     package mutating func leave(
-        handingOverFor patience: Duration, at now: Moment, into effects: inout NodeEffects
+        handingOverFor patience: Duration, upTo limit: Duration = .zero, isRestart: Bool = false,
+        at now: Moment, into effects: inout NodeEffects
     ) {
         guard departure == nil else { return }
         replica.slots.advance(by: .beginLeaving)
-        departure = Departure(at: now.instant, patience: patience)
+        departure = Departure(at: now.instant, patience: patience, limit: limit, isRestart: isRestart)
+        if isRestart { placer.noteRestart(of: id) }
         continueDeparture(at: now, into: &effects)
     }
+
+    /// When a node that leaves will announce that at the latest, as far as is known.
+    package var departureDueAt: Instant? { departure?.patienceEndsAt }
 
     /// How much of the time for leaving a node has for its handoff; the rest is for telling the others.
     package static func handoffTime(within timeout: Duration) -> Duration {
@@ -200,8 +215,11 @@ package struct Node: ~Copyable, LinkOwner {
         {
             switch step {
             case .giveNotice:
+                let isRestart = departure?.isRestart == true
                 for outbox in placer.outboxes {
-                    tell(outbox.address, kind: MessageKind.departure, at: now, into: &effects) { _ in }
+                    tell(outbox.address, kind: MessageKind.departure, at: now, into: &effects) {
+                        if isRestart { $0.write(UInt8(1)) }
+                    }
                 }
                 links.flush(into: &effects.links)
             case .beginHandoff: place(at: now, into: &effects)
@@ -214,6 +232,40 @@ package struct Node: ~Copyable, LinkOwner {
                 perform(at: now, into: &effects)
             }
         }
+    }
+
+    /// Has all members give a failed one up for good; see ``ForgottenMembers``.
+    package mutating func forget(memberNamed name: String, at now: Moment, into effects: inout NodeEffects)
+        -> Forgetting
+    {
+        let members = membership.members
+        let named = members.first { $0.id.name.utf8.elementsEqual(name.utf8) }
+        guard named?.state.isLive != true else { return .isLive }
+        guard let member = named?.id ?? tombstones.missingMember(named: name) else { return .unknown }
+        guard members.allSatisfy({ !$0.state.isLive || $0.capabilities.contains(.forgetting) }) else {
+            return .unsupported
+        }
+        noteForgotten([.init(member: member, at: replica.followClock(at: now))], at: now, into: &effects)
+        return .done
+    }
+
+    private mutating func noteForgotten(
+        _ losses: [ForgottenMembers.Loss], at now: Moment, into effects: inout NodeEffects
+    ) {
+        let news = replica.forgotten.add(losses, at: now.wall)
+        guard !news.isEmpty else { return }
+        placeSoon(at: now.instant)
+        effects.hasForgottenMembers = true
+        // A node that has been on the side of such a process may have been given its values.
+        let ownership = replica.ownership
+        let isTainted = news.contains {
+            $0.member == id
+                || ownership.table.index(of: $0.member) != nil && $0.at + Self.forgettingTime < now.wall
+        }
+        guard isTainted else { return }
+        handoff.beginAnew(at: now, into: &effects)
+        membership.renew(asEpoch: now.wall.milliseconds, at: now.instant, into: &membershipEffects)
+        perform(at: now, into: &effects)
     }
 
     /// Does what is due; early, late and repeated calls are harmless.
@@ -267,6 +319,11 @@ package struct Node: ~Copyable, LinkOwner {
             }
             fenceGossip.exchange(of: replica, on: link, through: &links, at: now)
             settingGossip.tell(replica.clients.keyEvents, on: link, through: &links)
+            if replica.forgotten.revision != 0, links.capabilities(of: link).contains(.forgetting) {
+                forgottenGossip.tell(
+                    replica.forgotten.revision, kind: MessageKind.forgotten, on: link, through: &links,
+                    replica.forgotten.write)
+            }
             let message = try reader.readBytes(reader.remainingByteCount)
             try membership.receive(
                 message, from: address, speakingAs: links.peer(of: link)?.name, at: now.instant,
@@ -290,16 +347,17 @@ package struct Node: ~Copyable, LinkOwner {
             fenceGossip.receive(try reader.readFlushFences(), at: replica, now: now)
         case MessageKind.keyEvents:
             replica.clients.adopt(keyEvents: try reader.readStampedSetting())
+        case MessageKind.forgotten:
+            noteForgotten(try ForgottenMembers.read(from: &reader), at: now, into: &effects)
         case MessageKind.progress:
             tombstones.receiveProgress(try reader.readProgress(), on: link, through: &links)
         case MessageKind.horizon:
             try tombstones.receiveHorizon(&reader, from: links.peer(of: link))
         case MessageKind.departure:
             handoff.keepStrays(until: now.instant + Departure.noticeInterval * 6)
-            guard let leaver = links.peer(of: link), placer.noteDeparture(of: leaver), isHandingOff else {
-                return
-            }
-            place(at: now, into: &effects)
+            guard let leaver = links.peer(of: link) else { return }
+            if reader.remainingByteCount > 0 { placer.noteRestart(of: leaver) }
+            if placer.noteDeparture(of: leaver), isHandingOff { place(at: now, into: &effects) }
         case MessageKind.handoffQuestion:
             let placement = try reader.readUInt64()
             let knowsEverybody = handoff.knowsEverybody
@@ -463,8 +521,7 @@ package struct Node: ~Copyable, LinkOwner {
         }
         if !new.hasSameHosts(as: replica.ownership) { checks.ownershipChanged(at: now.instant) }
         handoff.publish(
-            new, hasLeft: departure?.isAnnounced == true,
-            leavers: membership.members.filter { $0.state == .left }.map(\.id), at: now, into: &effects)
+            new, hasLeft: departure?.isAnnounced == true, for: placer.restart, at: now, into: &effects)
         tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
         tombstones.ownershipChanged(to: new, at: now.instant)
         links.flush(into: &effects.links)

@@ -11,6 +11,8 @@ package struct NodeEffects: LinkEffects, Sendable {
     package var changes: [MemberChange] = []
     /// Grows whenever the view differs, also in ways that nobody has to be told of; see ``Node/viewRevision``.
     package var viewRevision: UInt64 = 0
+    /// Whether ``Node/members`` has lost some that an operator has forgotten.
+    package var hasForgottenMembers = false
     /// The host names of seeds to look up; report each with ``Node/found(_:at:now:into:)``.
     package var lookUps: [NodeAddress] = []
     /// The ownership that was published; every data plane must be told.
@@ -33,6 +35,7 @@ package struct NodeEffects: LinkEffects, Sendable {
         if !changes.isEmpty { changes.removeAll(keepingCapacity: true) }
         if !lookUps.isEmpty { lookUps.removeAll(keepingCapacity: true) }
         ownership = nil
+        hasForgottenMembers = false
         if !forgottenSlots.isEmpty { forgottenSlots = SlotSet() }
         if !overdueSlots.isEmpty { overdueSlots = SlotSet() }
         if !unfinishedHandOvers.isEmpty { unfinishedHandOvers.removeAll() }

@@ -49,6 +49,8 @@ struct RequestBatcher: ~Copyable {
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
     private var open: [Pending] = []
+    /// By the index of a member, where its latest batch was in ``open``.
+    private var positions: [Int] = []
     private var sent = GenerationalTable<Pending>()
     private var spares: [RequestBatch] = []
     private var timetable = Timetable<(key: Key, task: Task)>()
@@ -85,11 +87,14 @@ struct RequestBatcher: ~Copyable {
             let node = near?.owner ?? ownership.table.primary(of: slot), node != ownership.localIndex,
             isEligible(request, key: key, operandByteCount: operand.count, isNear: near != nil, at: now.wall)
         else { return false }
-        var index = open.count - 1
-        while index >= 0, open[index].node != node { index -= 1 }
-        if index < 0 || open[index].ownership !== ownership || open[index].batch.isFull {
+        var index = Int(node) < positions.count ? positions[Int(node)] : .max
+        if index >= open.count || open[index].node != node || open[index].ownership !== ownership
+            || open[index].batch.isFull
+        {
             if open.isEmpty { effects.hasOpenRequestBatches = true }
             index = open.count
+            while positions.count <= node { positions.append(.max) }
+            positions[Int(node)] = index
             open.append(
                 Pending(
                     batch: spares.popLast() ?? RequestBatch(), ownership: ownership, node: node,

@@ -3,7 +3,7 @@ import GridDeterminism
 import GridReplication
 import Synchronization
 
-/// One other member as the source of near copies, under one ownership: whether its news demonstrably arrives.
+/// One other member as the source of near copies, while the slots stay where they are: whether its news demonstrably arrives.
 ///
 /// This node asks the member to renew a lease, and the member's next message of news repeats the lease's end. If no message is missing
 /// before it, every change from before the request has been told, and copies serve until that end. A missing message begins a new

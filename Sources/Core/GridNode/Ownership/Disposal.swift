@@ -1,6 +1,5 @@
 import GridDeterminism
 import GridIdentity
-import GridPlacement
 import GridReplication
 import GridStore
 
@@ -8,7 +7,7 @@ import GridStore
 ///
 /// A slot may be forgotten once its owners have everything that this node holds of it. So each slot is offered to them, the
 /// outboxes are marked, and nothing is removed before all of them have delivered what was in them at that moment. Then the
-/// slots go, a few at a time, because the store is locked meanwhile.
+/// ``Upkeep`` removes them.
 ///
 /// Entries of such slots can also come later, from members that place the slots as this one did before; they are passed on,
 /// and looked for again from time to time. A slot that such a member has compared with this node since the offer stays until the
@@ -17,16 +16,18 @@ import GridStore
 struct Disposal: Sendable {
     /// How often it is looked whether the owners have everything.
     private static let deliveryInterval = Duration.seconds(1)
-    /// How long the store is left in peace between two steps.
+    /// How long the store is left in peace between two steps towards its digests.
     private static let pause = Duration.milliseconds(5)
-    /// How many slots go in one step.
-    private static let slotsAtOnce = 64
+    /// How often it is looked whether the slots are gone.
+    private static let removalInterval = Duration.milliseconds(100)
 
     private struct Delivery: Sendable {
         let outbox: Outbox
         let mark: UInt64
     }
 
+    private let upkeep: Upkeep
+    private var isRemoving = false
     /// What has to be confirmed first; `nil` before the outboxes were marked.
     private var awaited: [Delivery]?
     /// The slots that were offered to their owners; `nil` before that.
@@ -36,12 +37,14 @@ struct Disposal: Sendable {
     /// Whether all is gone that there was, and there is something to do only if more has come.
     private(set) var looksForStrays = false
 
+    init(upkeep: Upkeep) { self.upkeep = upkeep }
+
     /// Begins at `start`: when no change is under way any more that was accepted while other slots were owned.
     mutating func begin(at start: Instant) {
+        cancel()
         awaited = nil
         slots = nil
         continuesAt = start
-        looksForStrays = false
     }
 
     /// Looks at `time` whether entries have come that do not belong here.
@@ -52,6 +55,8 @@ struct Disposal: Sendable {
 
     /// Stops, because the slots are placed anew.
     mutating func cancel() {
+        upkeep.stopCleanup()
+        isRemoving = false
         continuesAt = nil
         looksForStrays = false
     }
@@ -84,30 +89,10 @@ struct Disposal: Sendable {
         return rest.isEmpty
     }
 
-    /// Removes the next slots from the store, and returns them.
-    ///
-    /// When all are gone, it is looked for further ones after `interval`.
-    mutating func removeSome(
-        from replica: Replica, at now: Instant, lookingAgainAfter interval: Duration
-    ) -> SlotSet {
-        var rest = slots ?? SlotSet()
-        var removed = SlotSet()
-        let ownership = replica.ownership
-        while removed.count < Self.slotsAtOnce, let slot = rest.popFirst() {
-            let isRefused = ownership.table.owners(of: slot).allSatisfy {
-                ownership.outboxes[Int($0)]?.hasRefused(slot) == true
-            }
-            guard !replica.slots.isReliedOn(slot), !isRefused else {
-                replica.slots.noteStray(in: slot)
-                continue
-            }
-            replica.store.remove(slot: slot)
-            replica.store.forgetEvictions(in: slot)
-            removed.insert(slot)
-        }
-        slots = rest
-        continuesAt = now + Self.pause
-        if rest.isEmpty { lookForStrays(at: now + interval) }
-        return removed
+    /// Has the slots removed; when all are gone, it is looked for further ones after `interval`.
+    mutating func remove(at now: Instant, lookingAgainAfter interval: Duration) {
+        if !exchange(&isRemoving, with: true) { upkeep.beginCleanup(of: slots ?? SlotSet()) }
+        continuesAt = now + Self.removalInterval
+        if !upkeep.isCleaning { lookForStrays(at: now + interval) }
     }
 }

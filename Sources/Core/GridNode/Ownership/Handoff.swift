@@ -19,6 +19,8 @@ struct Handoff: Sendable {
 
     /// How long a slot is not sent between zones, after a placement or after its new owner has said that its own zone is sending.
     static let postponement = Duration.seconds(3)
+    /// How long the slots of a member that restarts are not sent to those who stand in for it; less than ``longestSettlingTime``.
+    static let restartTime = Duration.seconds(30)
     /// After how long a node has what it can get.
     private static let longestSettlingTime = Duration.seconds(60)
 
@@ -30,16 +32,20 @@ struct Handoff: Sendable {
     private let replica: Replica
     private let configuration: NodeConfiguration
     private var phase = Phase.idle
-    private var disposal = Disposal()
+    private var disposal: Disposal
     private var rebalance = Rebalance()
+    private var hasDiscardedAll = false
     private var poll = HandoffPoll(.none, at: .zero)
     private var rollCall = RollCall(dueAt: .distantFuture)
     /// The slots that this node owned at any time since nothing was left to be handed over.
     private var ownedRecently = SlotSet()
+    /// The slots that this node leaves to their other owners while it restarts.
+    private var omitted = SlotSet()
 
     init(replica: Replica, configuration: NodeConfiguration) {
         self.replica = replica
         self.configuration = configuration
+        disposal = Disposal(upkeep: replica.upkeep)
     }
 
     var nextDeadline: Instant {
@@ -54,12 +60,13 @@ struct Handoff: Sendable {
     /// Publishes a new ownership, and hands the new owners what they need from this node.
     ///
     /// One that `hasLeft` hands over no more slots: it is not told of their changes, so what it holds may be outdated.
-    /// `leavers` are the members that have left gracefully.
     mutating func publish(
-        _ new: Ownership, hasLeft: Bool, leavers: [NodeID] = [], at now: Moment,
+        _ new: Ownership, hasLeft: Bool, for restart: Restart? = nil, at now: Moment,
         into effects: inout NodeEffects
     ) {
         let old = replica.ownership
+        if !new.hasSameHosts(as: old) { disposal.cancel() }
+        let leavers = old.nodes(old.others).filter { replica.completeness.haveLeft([$0]) }
         let change = OwnershipChange(from: old, to: new)
         let (gained, lost) = (change.gained, old.localSlots.subtracting(new.localSlots))
         let synced = replica.slots.settled(among: .all)
@@ -73,26 +80,28 @@ struct Handoff: Sendable {
         if !lost.isEmpty, replica.store.isEmpty { replica.slots.disposed(of: .all) }
         if PlantedDefect.earlyDisposal.isPlanted {
             effects.forgottenSlots = lost
-            for slot in lost.sorted { replica.store.remove(slot: slot) }
+            replica.store.removeAll(in: lost)
         }
         let whole = gained.filter { !change.isHeldElsewhere($0) || PlantedDefect.prematureSettling.isPlanted }
         replica.slots.settle(SlotSet(whole))
-        if !new.hasSameHosts(as: old) {
-            beginSettling(at: now.instant)
-            disposal.cancel()
-        }
+        if !new.hasSameHosts(as: old) { beginSettling(at: now.instant) }
         effects.ownership = new
         if old.localIndex == nil {
-            let isKnown = new.table.members.count > 1 && replica.store.prepareDigests(at: now.wall)
+            let isKnown =
+                new.table.members.count > 1
+                && replica.store.prepareDigests(entryBudget: 100_000, at: now.wall)
             ownedRecently =
                 isKnown
                 ? replica.store.digests(asOf: WallTime(milliseconds: 0)).filled(among: .all) : SlotSet()
         }
         // What a leaver has given to this node ahead of time may have no other way to those who own it now.
-        let strays = replica.slots.drainingSlots.subtracting(ownedRecently)
+        var strays = replica.slots.drainingSlots.subtracting(ownedRecently)
         let failed = change.departed(except: leavers)
         if !new.hasSameHosts(as: old) {
             rebalance.note(change, failed: failed, isHandingOver: wasHandingOver, at: now)
+            // The next change may take the owners away on which a restart relies.
+            strays.formUnion(
+                exchange(&omitted, with: restart == .ofThisNode ? change.lostSlotsWithOwner : SlotSet()))
         }
         change.rerouteMissed()
         if !hasLeft {
@@ -100,7 +109,9 @@ struct Handoff: Sendable {
                 rebalance.missedSince, rebalance.slotsWithVeto(synced, under: old, replica)
             )
             effects.wokenOutboxes += change.enqueueHandOvers(
-                ownedRecently: ownedRecently, strays: strays, postponedUntil: now.instant + Self.postponement
+                ownedRecently: ownedRecently, strays: strays, omitted: omitted,
+                postponedUntil: now.instant + Self.postponement,
+                returnDueAt: restart == .ofPeer ? now.instant + Self.restartTime : nil
             ) {
                 if let since { $0.noteMissed($1.intersection(mayVeto), since: since) }
             }
@@ -110,6 +121,7 @@ struct Handoff: Sendable {
         if !regained.isEmpty { effects.wokenOutboxes += new.enqueue(new.shares(of: regained), for: .doubt) }
         ownedRecently.formUnion(strays.union(new.localSlots))
         effects.wokenOutboxes += change.rerouteChanges() + change.rerouteCarried(by: replica, at: now.wall)
+        if new.hosts.count > 1, exchange(&hasDiscardedAll, with: false) { unsettleEverything(at: now) }
         poll = HandoffPoll(new, at: now.instant)
     }
 
@@ -121,6 +133,21 @@ struct Handoff: Sendable {
         rebalance.suspectEverything()
         replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
         beginSettling(at: now.instant)
+    }
+
+    /// Discards all entries; whenever there are other members again, they are asked about everything.
+    mutating func beginAnew(at now: Moment, into effects: inout NodeEffects) {
+        unsettleEverything(at: now)
+        let marks = replica.kinship.marks
+        replica.kinship.suspend { replica.store.removeAll() }
+        replica.kinship.marks = marks
+        replica.hotCache.removeAll()
+        replica.changeWatch.note(.everything)
+        for case let outbox? in replica.ownership.outboxes
+        where outbox.dropCarried(stampedBefore: .maximum) == .wakesFlusher {
+            effects.wokenOutboxes.append(outbox)
+        }
+        hasDiscardedAll = true
     }
 
     /// The members to be asked now whether they have handed everything over; a roll call has just `called` some.
@@ -180,7 +207,8 @@ struct Handoff: Sendable {
         }
         guard phaseEndsAt <= now.instant else { return }
         let ownership = replica.ownership
-        let unheard = slots(heldBy: silent.compactMap(ownership.table.index)).union(awaitedSlots)
+        let awaited = awaitedSlots
+        let unheard = slots(heldBy: silent.compactMap(ownership.table.index)).union(awaited)
         // Who has been asked for a sign of life for long, and is not heard, is asked about each key, and may still hand over.
         let isOver =
             !isSettling || unheard.isEmpty
@@ -188,9 +216,9 @@ struct Handoff: Sendable {
         replica.slots.settleEverything(except: unheard, isOver: isOver)
         guard isOver else { return phase = .settling(until: nextCall) }
         rollCall.stop()
-        defer {
-            phase = unheard.isEmpty ? .idle : .listening(againAt: now.instant + Self.longestSettlingTime)
-        }
+        // A member reports its delivery only when it is asked.
+        let pause = awaited.isEmpty ? Self.longestSettlingTime : configuration.settlingTime
+        defer { phase = unheard.isEmpty ? .idle : .listening(againAt: now.instant + pause) }
         guard isSettling else { return }
         settledAt = replica.clock.stamp(at: now.wall)
         let suspected = rebalance.takeSuspected()
@@ -226,10 +254,7 @@ struct Handoff: Sendable {
         guard disposal.isDelivered(by: outboxes, at: now.instant) else { return }
         ownedRecently = ownership.localSlots
         replica.slots.endLapse(of: ownership.localSlots)
-        let removed = disposal.removeSome(
-            from: replica, at: now.instant, lookingAgainAfter: configuration.disposalInterval)
-        replica.slots.disposed(of: removed)
-        effects.forgottenSlots.formUnion(removed)
+        disposal.remove(at: now.instant, lookingAgainAfter: configuration.disposalInterval)
     }
 
     func checkInvariants() {

@@ -7,9 +7,9 @@ import GridReplication
 ///
 /// The wait for a handoff ends as soon as all have, unless somebody misses a member. Otherwise it ends when nothing has come for long,
 /// but not for the slots of a member that has yet to say so: its link may be too bad for a handoff, and good enough for a sign of life.
-/// In a large cluster only such members are asked, or all would ask all.
 struct HandoffPoll: Sendable {
-    private static let maximumMemberCount = 64
+    /// In a larger cluster the members take turns.
+    private static let membersAtOnce = 64
     /// How long a placement has to stand before anybody is asked.
     private static let delay = Duration.milliseconds(500)
     private static let interval = Duration.milliseconds(250)
@@ -28,10 +28,9 @@ struct HandoffPoll: Sendable {
     /// Begins after the handoffs for `ownership` have been put into its outboxes.
     init(_ ownership: Ownership, at now: Instant) {
         self.ownership = ownership
-        let isSmall = ownership.table.members.count <= Self.maximumMemberCount
         marks = ownership.outboxes.map { $0?.mark }
         isAwaited = Self.reporters(in: ownership)
-        unconfirmed = isSmall ? ownership.others : []
+        unconfirmed = ownership.others
         if !unconfirmed.isEmpty { dueAt = now + Self.delay }
     }
 
@@ -39,7 +38,9 @@ struct HandoffPoll: Sendable {
     mutating func takeDue(at now: Instant) -> [NodeAddress] {
         guard dueAt <= now else { return [] }
         dueAt = now + Self.interval
-        return unconfirmed.map { ownership.addresses[Int($0)] }
+        let asked = unconfirmed.prefix(Self.membersAtOnce)
+        unconfirmed = Array(unconfirmed.dropFirst(asked.count) + asked)
+        return asked.map { ownership.addresses[Int($0)] }
     }
 
     mutating func stop() { (dueAt, unconfirmed) = (.distantFuture, []) }

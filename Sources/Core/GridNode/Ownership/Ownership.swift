@@ -46,7 +46,8 @@ package final class Ownership: Sendable {
     package init(
         table: PlacementTable, localIndex: UInt16?, addresses: [NodeAddress], outboxes: [Outbox?],
         former: PlacementTable = .empty, placedAt: HybridTimestamp = .zero, ordering: PlacementTable? = nil,
-        capabilities: [Capabilities]? = nil, formerProximity: Proximity? = nil, crashCount: Int = 0
+        capabilities: [Capabilities]? = nil, formerProximity: Proximity? = nil, crashCount: Int = 0,
+        keepingCopiesOf kept: Ownership? = nil
     ) {
         precondition(
             addresses.count == table.members.count && outboxes.count == table.members.count,
@@ -57,7 +58,10 @@ package final class Ownership: Sendable {
         self.localIndex = localIndex
         self.addresses = addresses
         self.outboxes = outboxes
-        copySources = addresses.map { _ in CopySource() }
+        copySources = table.members.map { member in
+            kept.flatMap { kept in kept.table.index(of: member.id).map { kept.copySources[Int($0)] } }
+                ?? CopySource()
+        }
         proximity = Proximity(
             members: table.members, addresses: addresses, localIndex: localIndex, former: formerProximity)
         self.former = (former, former.indexes(in: table))
@@ -93,6 +97,14 @@ package final class Ownership: Sendable {
                 table.members[Int(own)] == former.table.members[Int(other)]
                     && addresses[Int(own)] == former.addresses[Int(other)]
             }
+    }
+
+    /// Ends the near copies from the sources of `former` that this ownership has not kept.
+    func closeCopySources(of former: Ownership) {
+        for (source, index) in zip(former.copySources, former.table.indexes(in: table))
+        where index.map({ copySources[Int($0)] }) !== source {
+            source.close()
+        }
     }
 
     /// Whether this node is one of the owners of a slot.

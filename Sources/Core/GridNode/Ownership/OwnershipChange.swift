@@ -55,26 +55,30 @@ struct OwnershipChange {
     ///
     /// The first of the former owners who is still there hands a slot over, one in the new owner's zone if there is any. The others look
     /// afterwards whether they have more; from another zone they wait until `postponedUntil`, and longer if the new owner says so.
-    /// A node that leaves may run out of time. So it begins with the slots of which no owner stays, and sends nothing more to other leavers.
+    /// A node that leaves may run out of time. So it begins with the slots of which no owner stays.
+    /// No member is sent the rest of a slot that it has lost meanwhile.
     ///
     /// `ownedRecently`: slots that this node owned before, or of which it was given something before it had joined, and that may
     /// not have reached those who own them. `strays`: slots of which it was given something without owning them; any owner may lack that.
+    /// `omitted`: slots that are not handed off. `returnDueAt`: until when a member that restarts is waited for, if that is the change.
     /// `willSend` is first told of each outbox, and of the slots that are new to its member.
     func enqueueHandOvers(
-        ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet(), postponedUntil: Instant = .zero,
+        ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet(), omitted: SlotSet = SlotSet(),
+        postponedUntil: Instant = .zero, returnDueAt: Instant? = nil,
         willSend: (Outbox, SlotSet) -> Void = { _, _ in }
     ) -> [Outbox] {
         let isLeaving = new.ordering !== new.table
-        for (member, outbox) in zip(new.table.members, new.outboxes) where isLeaving && member.weight == 0 {
-            outbox?.cancelHandOvers()
+        for case let (member, outbox?) in new.outboxes.enumerated() where !new.hasSameHosts(as: old) {
+            outbox.cancelHandOvers(except: new.table.slots(ownedBy: UInt16(member)))
+            outbox.limitPostponement(to: postponedUntil)
         }
         let none = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
         var (first, later, isPostponed) = (none, none, none.map { _ in false })
-        for slot in old.localSlots.union(ownedRecently).union(strays).sorted {
+        for slot in old.localSlots.union(ownedRecently).union(strays).subtracting(omitted).sorted {
             let formerOwners = old.table.owners(of: slot)
             let isFirst =
                 formerOwners.first { laterIndexes[Int($0)] != nil } == old.localIndex
-                && (!isLeaving || newOwners(of: slot).count == new.table.owners(of: slot).count)
+                && !(isLeaving && keepsAnOwner(slot))
             for owner in new.table.owners(of: slot)
             where owner != new.localIndex && !isFormerOwner(owner, formerOwners) {
                 let neighbor = isLeaving ? nil : neighbor(of: owner, among: formerOwners)
@@ -89,9 +93,22 @@ struct OwnershipChange {
         for case let (member, outbox?) in new.outboxes.enumerated() {
             if isPostponed[member] { outbox.postponeLaterHandOvers(until: postponedUntil) }
             willSend(outbox, first[member].union(later[member]))
+            // A member that does not wait for the reports of former owners would take the silence for the end of the handoff.
+            guard let returnDueAt, new.capabilities[member].contains(.handoffReports) else { continue }
+            later[member].formUnion(exchange(&first[member], with: SlotSet()))
+            outbox.postponeLaterHandOvers(until: returnDueAt)
         }
         if !strays.isEmpty { later = zip(later, new.shares(of: strays)).map { $0.union($1) } }
         return new.enqueue(first, for: .handOver) + new.enqueue(later, for: .laterHandOver)
+    }
+
+    /// The slots that this node loses, and of which another owner stays.
+    var lostSlotsWithOwner: SlotSet {
+        SlotSet(old.localSlots.subtracting(new.localSlots).sorted.filter(keepsAnOwner))
+    }
+
+    private func keepsAnOwner(_ slot: KeySlot) -> Bool {
+        newOwners(of: slot).count < new.table.owners(of: slot).count
     }
 
     /// The first of a slot's former owners that is still there and in the zone of `owner`, if there are zones.

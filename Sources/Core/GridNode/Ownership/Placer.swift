@@ -5,12 +5,20 @@ import GridPlacement
 import GridReplication
 import GridVersioning
 
+/// A member's leave for a restart, when it is all that distinguishes a placement from the one before.
+enum Restart: Sendable {
+    case ofThisNode
+    case ofPeer
+}
+
 /// Turns the members as they are known into an ``Ownership``, and keeps one outbox for each of the others.
 struct Placer: Sendable {
     private static let maximumAbsenceCount = 1_024
 
     /// Those of the latest placement.
     private(set) var outboxes: [Outbox] = []
+    /// The restart that the latest placement is due to.
+    private(set) var restart: Restart?
 
     private let replica: Replica
     private let configuration: NodeConfiguration
@@ -18,6 +26,8 @@ struct Placer: Sendable {
     private var nextOutboxNumber: UInt32 = 0
     /// The members that have given notice: it is no use to hand slots to them.
     private var leavers: [NodeID] = []
+    /// Those of them that restart, and so leave without a handoff; this node can be one.
+    private var restarters: [NodeID] = []
     /// Owners that died or left, and since when.
     private var absences: [(member: NodeID, since: HybridTimestamp)] = []
 
@@ -30,7 +40,8 @@ struct Placer: Sendable {
     /// Places the slots; returns `nil` when that leaves them where they are.
     mutating func place(on membership: inout Membership, isLeaving: Bool, at now: Moment) -> Ownership? {
         guard membership.isJoined else { return nil }
-        let (own, members) = (membership.local.id, membership.members)
+        let own = membership.local.id
+        let members = membership.members.filter { $0.id == own || !replica.forgotten.contains($0.id) }
         let strangers = membership.findStrangers().map { address in
             NodeID(name: String(address.description.prefix(255)), epoch: 0)
         }
@@ -71,15 +82,18 @@ struct Placer: Sendable {
         }
         outboxes = boxes.compactMap { $0 }
         let crashCount = old.crashCount + crashedCount(from: old, to: table)
-        func ownership(placedAt: HybridTimestamp) -> Ownership {
+        func ownership(keeping kept: Ownership?) -> Ownership {
             Ownership(
                 table: table, localIndex: localIndex, addresses: live.map(\.address), outboxes: boxes,
-                former: old.table, placedAt: placedAt, ordering: ordering,
-                capabilities: live.map(\.capabilities), formerProximity: old.proximity, crashCount: crashCount
-            )
+                former: old.table, placedAt: kept?.placedAt ?? stamp, ordering: ordering,
+                capabilities: live.map(\.capabilities), formerProximity: old.proximity,
+                crashCount: crashCount,
+                keepingCopiesOf: kept)
         }
-        var new = ownership(placedAt: stamp)
-        if new.hasSameHosts(as: old) { new = ownership(placedAt: old.placedAt) }
+        var new = ownership(keeping: nil)
+        if new.hasSameHosts(as: old) { new = ownership(keeping: old) }
+        restart = restart(from: old, to: new, isLeaving: isLeaving)
+        restarters.removeAll { table.index(of: $0) == nil }
         for index in live.indices {
             guard let roundTrip = membership.roundTrip(to: live[index].id) else { continue }
             new.proximity.note(roundTrip: roundTrip, to: UInt16(index))
@@ -96,6 +110,13 @@ struct Placer: Sendable {
         return true
     }
 
+    /// A member that leaves will return at once under its name.
+    mutating func noteRestart(of member: NodeID) {
+        if !restarters.contains(member), replica.ownership.table.index(of: member) != nil {
+            restarters.append(member)
+        }
+    }
+
     /// Remembers since when an owner gets nothing any more, because it may come back.
     mutating func noteAbsence(of member: NodeID, at now: Moment) {
         guard replica.ownership.table.index(of: member) != nil else { return }
@@ -110,11 +131,21 @@ struct Placer: Sendable {
             "outboxes are not published")
     }
 
+    private func restart(from old: Ownership, to new: Ownership, isLeaving: Bool) -> Restart? {
+        guard restarters.count == 1, leavers.isEmpty else { return nil }
+        let (before, after) = (old.nodes(old.hosts), new.nodes(new.hosts))
+        guard isLeaving else { return before.filter { $0 != restarters[0] } == after ? .ofPeer : nil }
+        let isFirst = old.ordering === old.table
+        return isFirst && before == after && new.table.index(of: restarters[0]) == new.localIndex
+            ? .ofThisNode : nil
+    }
+
+    /// A restart counts, because it costs the same copies.
     private func crashedCount(from old: Ownership, to table: PlacementTable) -> Int {
         old.hosts.count { index in
             let member = old.table.members[Int(index)].id
             return index != old.localIndex && table.index(of: member) == nil
-                && !replica.completeness.hasLeft(OriginTag(of: member))
+                && (restarters.contains(member) || !replica.completeness.haveLeft([member]))
         }
     }
 

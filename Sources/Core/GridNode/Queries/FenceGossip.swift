@@ -12,8 +12,7 @@ struct FenceGossip: Sendable {
     /// How far ahead of the clock fences may be that are tried again later.
     private static let patience = Duration.seconds(60)
 
-    /// By the place of a connection: the revision that was sent on it.
-    private var told: [(link: LinkID, revision: UInt64)?] = []
+    private var told = ToldLinks<UInt64>()
     /// Fences that were refused, because the clock here is behind.
     private var deferred: FlushFences?
 
@@ -26,11 +25,8 @@ struct FenceGossip: Sendable {
         }
         let revision = replica.store.flushRevision
         guard revision != 0, links.capabilities(of: link).contains(.flushFences) else { return }
-        if told.count <= link.place { told += Array(repeating: nil, count: link.place + 1 - told.count) }
-        guard told[link.place].map({ $0 != (link, revision) }) ?? true else { return }
-        let fences = replica.store.flushFences
-        if links.answer(kind: Node.MessageKind.fences, on: link, { $0.write(fences) }) {
-            told[link.place] = (link, revision)
+        told.tell(revision, kind: Node.MessageKind.fences, on: link, through: &links) {
+            $0.write(replica.store.flushFences)
         }
     }
 

@@ -8,7 +8,7 @@ import GridStore
 /// What this node tells, itself or a peer, about itself and the keys that it holds.
 struct MemberReport {
     /// After how many buckets a list is interrupted, so that the thread has time for others.
-    private static let bucketLimit = 16_384
+    private static let bucketLimit = 2_048
     /// How long the keys of one answer may be together, but for the last bucket.
     private static let maximumPageByteCount = 1 << 20
 

@@ -23,6 +23,8 @@ struct PeerRPC: ~Copyable {
         case visibility
     }
 
+    /// The number of the data plane.
+    let plane: Int
     var links: LinkTable
     /// What the plane has done; its components count here.
     var statistics = DataPlaneStatistics()
@@ -39,7 +41,10 @@ struct PeerRPC: ~Copyable {
     private var requests = GenerationalTable<PeerRequest>()
     private var alarms = Timetable<Alarm>()
 
-    init(local: LinkIdentity, clock: HybridLogicalClock, configuration: DataPlaneConfiguration) {
+    init(
+        plane: Int = 0, local: LinkIdentity, clock: HybridLogicalClock, configuration: DataPlaneConfiguration
+    ) {
+        self.plane = plane
         links = LinkTable(local: local, lane: .data, configuration: configuration.link)
         self.clock = clock
         self.configuration = configuration

@@ -48,6 +48,8 @@ struct ReadCoordinator: ~Copyable {
         case hedge
         /// To ask again who owns the key.
         case askStrangers
+        /// To look whether the primary is silent.
+        case supervisePrimary
     }
 
     private let replica: Replica
@@ -103,6 +105,9 @@ struct ReadCoordinator: ~Copyable {
         }
         let key = reads.insert(read)
         timetable.add((key, .expire), at: end)
+        if operation.missingOwner != nil {
+            timetable.add((key, .supervisePrimary), at: now.instant + configuration.probeDelay)
+        }
         let isHurried = rpc.spansZones && ownership.owns(slot) && !replica.isSettled(slot)
         timetable.add(
             (key, .hedge), at: now.instant + (isHurried ? .zero : hedging.delay(after: first, ownership)))
@@ -186,6 +191,7 @@ struct ReadCoordinator: ~Copyable {
             switch task {
             case .hedge: advance(key, over: &rpc, at: now) { $0.hedge() }
             case .askStrangers: askStrangers(of: key, over: &rpc, at: now)
+            case .supervisePrimary: supervisePrimary(of: key, over: &rpc, at: now)
             case .expire:
                 guard let read = reads[key], let progress = read.operation?.progress else { continue }
                 let owners = Array(read.ownership.table.owners(of: read.slot))
@@ -221,10 +227,18 @@ struct ReadCoordinator: ~Copyable {
             guard address == avoided || rpc.spansZones && rpc.isSilent(address, at: now) else { break }
             owners.append(owners.removeFirst())
         }
+        // A majority need not include the only owner that is sure to have every acknowledged write.
+        let needsPrimary =
+            replica.readsFromPrimary
+            && (required > 1 || read.query.floor != nil && !read.query.isFloorOwnWrite)
+        let primary = (needsPrimary ? ownership.ordering.primary(of: slot) : nil).flatMap {
+            rpc.isSilent(ownership.addresses[Int($0)], at: now) ? nil : $0
+        }
         return ReadOperation(
             required: required, demandsOwners: level.demandsOwners, floor: read.query.floor, owners: owners,
             others: ownership.bystanders(of: slot, limit: configuration.maximumBystanderCount),
-            local: localIndex.map { ($0, own) }, leftover: localIndex == nil ? own.form : nil)
+            awaiting: primary, local: localIndex.map { ($0, own) },
+            leftover: localIndex == nil ? own.form : nil)
     }
 
     /// Feeds one event to the operation of a read and does what follows.
@@ -267,6 +281,17 @@ struct ReadCoordinator: ~Copyable {
         }
     }
 
+    /// A busy primary is waited for, and a silent one is not.
+    private mutating func supervisePrimary(of key: Key, over rpc: inout PeerRPC, at now: Moment) {
+        guard let read = reads[key], let primary = read.operation?.missingOwner else { return }
+        let address = read.ownership.addresses[Int(primary)]
+        guard !rpc.isSilent(address, at: now) else {
+            return advance(key, over: &rpc, at: now) { $0.stopAwaiting() }
+        }
+        rpc.probe(address, at: now)
+        timetable.add((key, .supervisePrimary), at: now.instant + configuration.probeDelay / 2)
+    }
+
     /// Asks those again who did not take themselves for owners; when the slots were placed anew, all present owners instead.
     private mutating func askStrangers(of key: Key, over rpc: inout PeerRPC, at now: Moment) {
         guard let read = reads[key], read.operation?.hasStrangers == true else { return }
@@ -288,6 +313,9 @@ struct ReadCoordinator: ~Copyable {
         read.operation = operation
         reads[key] = read
         timetable.add((key, .hedge), at: now.instant + hedging.delay(after: first, ownership))
+        if operation.missingOwner != nil {
+            timetable.add((key, .supervisePrimary), at: now.instant + configuration.probeDelay)
+        }
         perform(first, of: key, over: &rpc, at: now)
     }
 
@@ -326,7 +354,7 @@ struct ReadCoordinator: ~Copyable {
             answer = .failed(.outdated)
         case .unreachable(let answered, let required, let nodes):
             let unreachable = reads.read(key) { $0.ownership.nodes(nodes) } ?? []
-            if !query.isInspection, replica.haveLeft(unreachable) {
+            if !query.isInspection, replica.completeness.haveLeft(unreachable) {
                 return beginAgain(key, over: &rpc, at: now)
             }
             answer = .failed(

@@ -9,7 +9,9 @@ import GridVersioning
 import GridWire
 
 /// Answers the questions that the ``RepairScheduler`` of another owner asks about this node's copy.
-struct RepairResponder {
+///
+/// Whatever looks at the store is done by the ``Upkeep``.
+struct RepairResponder: Sendable {
     let replica: Replica
 
     /// The slots that this node shares with another owner, and their digest; `nil` while either is not known or not complete.
@@ -31,32 +33,53 @@ struct RepairResponder {
     ) throws(WireError) {
         let cutoff = WallTime(milliseconds: UInt64(try reader.readUInt32()) * 1_000)
         let root = try reader.readUInt64()
-        var answer = DigestAnswer.incomplete
-        if let peer = rpc.links.peer(of: message.link) {
-            if !replica.store.prepareDigests(at: now.wall) {
-                // Going on with the digests is the first thing that a check of its own does.
-                if let outbox = replica.ownership.outbox(of: peer) {
-                    rpc.effects.wake(outbox, after: outbox.requestCheck())
-                }
-            } else if let digest = digest(sharedWith: peer, asOf: cutoff)?.digest {
-                answer = digest.root == root ? .same : .different(basis: digest.basis, marks: digest.marks)
-            }
+        let peer = rpc.links.peer(of: message.link)
+        let isPrepared = replica.store.prepareDigests(at: now.wall)
+        // Going on with the digests is the first thing that a check of its own does.
+        if !isPrepared, let outbox = peer.flatMap(replica.ownership.outbox) {
+            rpc.effects.wake(outbox, after: outbox.requestCheck())
         }
-        rpc.reply(kind: DataKind.checkAnswer, to: message.header.request, on: message.link, at: now) {
-            $0.write(answer)
+        answer(message, as: DataKind.checkAnswer, over: rpc) { writer in
+            guard isPrepared, let peer, let digest = digest(sharedWith: peer, asOf: cutoff)?.digest else {
+                return writer.write(DigestAnswer.incomplete)
+            }
+            writer.write(
+                digest.root == root ? DigestAnswer.same : .different(basis: digest.basis, marks: digest.marks)
+            )
         }
     }
 
     func serveQuestions(
-        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: borrowing PeerRPC, at now: Moment
     ) throws(WireError) {
         let cutoff = WallTime(milliseconds: try reader.readUInt64())
         let questions = try reader.readSlotQuestions()
+        answer(message, as: DataKind.compareAnswer, over: rpc) {
+            $0.write(answers(to: questions, asOf: cutoff, at: now.wall))
+        }
+    }
+
+    private func answer(
+        _ message: PeerMessage, as kind: UInt8, over rpc: borrowing PeerRPC,
+        _ payload: @escaping @Sendable (inout WireWriter) -> Void
+    ) {
+        guard !replica.upkeep.isBehind else { return }
+        let (request, link) = (message.header.request, message.link)
+        replica.upkeep.compare(for: rpc.plane) {
+            var writer = WireWriter()
+            payload(&writer)
+            return .answer(kind: kind, payload: writer.takeBytes(), request: request, link: link)
+        }
+    }
+
+    private func answers(to questions: [SlotQuestion], asOf cutoff: WallTime, at wall: WallTime)
+        -> [SlotAnswer]
+    {
         let store = replica.store
-        let isPrepared = store.prepareDigests(at: now.wall)
+        let isPrepared = store.prepareDigests(at: wall)
         var digests: SlotDigests?
         var listedCount = 0
-        let answers = questions.map { question -> SlotAnswer in
+        return questions.map { question -> SlotAnswer in
             if !replica.owns(question.slot) { replica.slots.noteReliance(on: question.slot) }
             switch question {
             case .digest(let slot, let digest):
@@ -84,9 +107,6 @@ struct RepairResponder {
                     evictedStamp: evictedStamp(of: slot), to: start..<start + count)
             }
         }
-        rpc.reply(kind: DataKind.compareAnswer, to: message.header.request, on: message.link, at: now) {
-            $0.write(answers)
-        }
     }
 
     /// Another owner lacks some entries: they go where all changes for it go.
@@ -102,20 +122,20 @@ struct RepairResponder {
     }
 
     /// Evicts the values that another member has vetoed; see ``Vetoes``.
-    func serveDiscards(
-        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
-    ) throws(WireError) {
-        for request in try reader.readEntryRequests() { discard(request) }
-        rpc.reply(kind: DataKind.discardAnswer, to: message.header.request, on: message.link, at: now) { _ in
+    func serveDiscards(_ message: PeerMessage, _ reader: inout WireReader, over rpc: borrowing PeerRPC)
+        throws(WireError)
+    {
+        let requests = try reader.readEntryRequests()
+        answer(message, as: DataKind.discardAnswer, over: rpc) { _ in
+            for request in requests { discard(request) }
         }
     }
 
     func discard(_ request: EntryRequest) {
-        let range = request.range ?? ScanRange(from: .start, to: nil)
-        var cursor: ScanCursor? = range.start
-        while let position = cursor, range.contains(position) {
+        var cursor: ScanCursor? = request.range?.start ?? .start
+        while let position = cursor {
             var doomed: [(key: [UInt8], version: Version)] = []
-            cursor = replica.store.scan(slot: request.slot, from: position, limit: 256) { _, _ in
+            cursor = replica.store.scan(slot: request.slot, from: position, to: request.range?.end) { _, _ in
                 .outline
             } _: { key, metadata, _ in
                 guard !metadata.isTombstone,

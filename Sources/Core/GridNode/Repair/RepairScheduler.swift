@@ -23,6 +23,8 @@ struct RepairScheduler: Sendable {
     private struct Comparison: Sendable {
         /// The question that has not been answered.
         var request: PeerRequest.Key?
+        /// Whether the ``Upkeep`` has the answers and ``slots``, to list what this node holds.
+        var isListing = false
         /// The slots that are being compared.
         var slots = ReplicaComparison()
         /// Those that are compared key by key after the others, the last one first, and when that was decided.
@@ -71,7 +73,7 @@ struct RepairScheduler: Sendable {
 
     private var vetoes: Vetoes { Vetoes(replica: replica) }
 
-    var isUnderWay: Bool { comparison.request != nil }
+    var isUnderWay: Bool { comparison.request != nil || comparison.isListing }
 
     /// Asks what is to be asked next, unless a question is open; returns after how long to try again if that is not possible now.
     mutating func advance(over rpc: inout PeerRPC, at now: Moment) -> Duration? {
@@ -111,20 +113,26 @@ struct RepairScheduler: Sendable {
         case .check(let answer)
         where comparison.slots.isEmpty && comparison.large.isEmpty && comparison.doubted.isEmpty:
             rpc.statistics.differingSlotCount += UInt64(learn(answer, at: now))
+        case .slots(let answers) where comparison.doubted.isEmpty && comparison.isByKey:
+            guard let outcome = outcome(ofPage: answers) else { return false }
+            learn([outcome], over: &rpc, at: now)
         case .slots(let answers) where comparison.doubted.isEmpty:
-            guard let outcomes = outcomes(of: answers, over: rpc, at: now) else { return false }
-            learn(outcomes, over: rpc)
-            guard comparison.slots.isEmpty || comparison.lacking.count >= EntryRequest.gatheredCount,
-                !comparison.lacking.isEmpty
-            else { break }
-            // When the message is lost, the next check finds the difference again.
-            let requests = exchange(&comparison.lacking, with: [])
-            rpc.tell(outbox.address, kind: DataKind.request, at: now) { $0.write(requests) }
+            list(for: answers, on: rpc.plane)
         case .check, .slots, .discarded, nil:
             abandon()
             return false
         }
         return true
+    }
+
+    /// Takes what the ``Upkeep`` has made of the latest answers.
+    mutating func receive(
+        _ outcomes: [ReplicaComparison.Outcome], rest: ReplicaComparison, over rpc: inout PeerRPC,
+        at now: Moment
+    ) {
+        guard exchange(&comparison.isListing, with: false) else { return }
+        comparison.slots = rest
+        learn(known(outcomes, over: rpc, at: now), over: &rpc, at: now)
     }
 
     mutating func noteTimeout(after age: Duration) { patience.expired(after: age) }
@@ -260,7 +268,6 @@ struct RepairScheduler: Sendable {
         if let first {
             differing = differing.intersection(first.differing)
         } else if differing.count > Self.maximumCertainCount {
-            // Comparing a slot takes a pass over the index of its shard.
             firstLook = (differing, now)
             _ = outbox.requestCheck()
             return 0
@@ -289,27 +296,39 @@ struct RepairScheduler: Sendable {
         _ = outbox.enqueue(lastComparisons, for: .repair)
     }
 
-    /// The slots and pages whose difference is known with these answers; `nil` if the question has to be repeated.
-    private mutating func outcomes(of answers: [SlotAnswer], over rpc: borrowing PeerRPC, at now: Moment)
-        -> [ReplicaComparison.Outcome]?
-    {
-        let (replica, store, cutoff) = (replica, replica.store, comparison.cutoff)
-        // An owner merges the newer collection into its own; whoever gives the slot up has to send what is to be merged.
-        func sendsOlder(_ slot: KeySlot) -> Bool {
-            replica.collections.isUsed && (replica.isLeaving || !replica.owns(slot))
+    /// An owner merges the newer collection into its own; whoever gives the slot up has to send what is to be merged.
+    private static func sendsOlder(in slot: KeySlot, from replica: Replica) -> Bool {
+        replica.collections.isUsed && (replica.isLeaving || !replica.owns(slot))
+    }
+
+    /// The difference in the page that was asked about; `nil` if the question has to be repeated.
+    private mutating func outcome(ofPage answers: [SlotAnswer]) -> ReplicaComparison.Outcome? {
+        guard answers.count == 1 else { return nil }
+        let last = comparison.large.count - 1
+        let sendsOlder = Self.sendsOlder(in: comparison.large[last].keys.slot, from: replica)
+        return comparison.large[last].keys.receive(answers[0], at: replica.store, sendsOlder: sendsOlder)
+    }
+
+    /// Has the answers about some slots held against what this node has of them.
+    private mutating func list(for answers: [SlotAnswer], on plane: Int) {
+        let (replica, outbox, asked) = (replica, outbox, comparison.slots)
+        let (cutoff, limit) = (comparison.cutoff, configuration.maximumVersionCount)
+        comparison.isListing = true
+        replica.upkeep.compare(for: plane) {
+            var slots = asked
+            let outcomes = slots.receive(
+                answers, ownEvictedStamp: replica.store.evictedStamp(in:),
+                ownVersions: { replica.store.keyVersions(of: $0, asOf: cutoff, limit: limit) },
+                sendsOlder: { Self.sendsOlder(in: $0, from: replica) })
+            return .outcomes(outcomes, rest: slots, outbox)
         }
-        if comparison.isByKey {
-            guard answers.count == 1 else { return nil }
-            let last = comparison.large.count - 1
-            let withOlder = sendsOlder(comparison.large[last].keys.slot)
-            return comparison.large[last].keys.receive(answers[0], at: store, sendsOlder: withOlder)
-                .map { [$0] }
-        }
-        let limit = configuration.maximumVersionCount
-        var outcomes = comparison.slots.receive(
-            answers, ownEvictedStamp: store.evictedStamp(in:),
-            ownVersions: { store.keyVersions(of: $0, asOf: cutoff, limit: limit) },
-            sendsOlder: sendsOlder)
+    }
+
+    /// The outcomes whose difference is known; the other slots are compared by key later.
+    private mutating func known(
+        _ found: [ReplicaComparison.Outcome], over rpc: borrowing PeerRPC, at now: Moment
+    ) -> [ReplicaComparison.Outcome] {
+        var outcomes = found
         let comparesKeys = rpc.member(behind: outbox, in: replica.ownership, supports: .keyComparisons)
         for index in outcomes.indices where outcomes[index].difference.isUnknown {
             let (slot, isHandOver) = (outcomes[index].slot, outcomes[index].isHandOver)
@@ -333,7 +352,9 @@ struct RepairScheduler: Sendable {
         return difference
     }
 
-    private mutating func learn(_ outcomes: [ReplicaComparison.Outcome], over rpc: borrowing PeerRPC) {
+    private mutating func learn(
+        _ outcomes: [ReplicaComparison.Outcome], over rpc: inout PeerRPC, at now: Moment
+    ) {
         let mayDiscard = rpc.links.capabilities(at: outbox.address)?.contains(.discarding) ?? false
         for outcome in outcomes where hasLapsed(outcome) {
             RepairResponder(replica: replica).discard(
@@ -363,6 +384,12 @@ struct RepairScheduler: Sendable {
                 && $0.range == nil && evicted.contains($0.slot)
         }
         replica.ownership.suspect(SlotSet(repaired.map(\.slot)))
+        guard comparison.slots.isEmpty || comparison.lacking.count >= EntryRequest.gatheredCount,
+            !comparison.lacking.isEmpty
+        else { return }
+        // When the message is lost, the next check finds the difference again.
+        let requests = exchange(&comparison.lacking, with: [])
+        rpc.tell(outbox.address, kind: DataKind.request, at: now) { $0.write(requests) }
     }
 
     /// Whether this node has regained the slot, and the other owner has evicted something that was written meanwhile.

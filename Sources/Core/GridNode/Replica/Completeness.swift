@@ -48,6 +48,11 @@ final class Completeness: Sendable {
 
     func hasLeft(_ origin: OriginTag) -> Bool { state.withLock { $0.leavers.contains(origin) } }
 
+    /// Whether there are `members`, and all have left gracefully.
+    func haveLeft(_ members: [NodeID]) -> Bool {
+        !members.isEmpty && members.allSatisfy { hasLeft(OriginTag(of: $0)) }
+    }
+
     /// Members that were given up, and seeds that never answered: they may accept writes where nobody hears of it.
     var absentees: [NodeID] {
         get { state.withLock { $0.absentees } }

@@ -34,6 +34,7 @@ package final class Replica: Sendable {
     package let clients = ClientService()
     package let collections = CollectionGate()
     package let locks: KeyLocks
+    package let upkeep = Upkeep()
     let audience = Audience()
 
     package let slots = SlotTable()
@@ -53,7 +54,9 @@ package final class Replica: Sendable {
     let losses = Losses()
     let recentLeaves = RecentLeaves()
     let backPressure = BackPressure()
+    let entryPace = EntryPace()
     let kinship: Kinship
+    let forgotten: ForgottenMembers
     package let time: Timekeeper
     private let placementDue = Atomic(false)
     private let offersEnd = Atomic<UInt64>(0)
@@ -84,6 +87,7 @@ package final class Replica: Sendable {
             for: audience, clock: clock, origin: origin, memoryLimitInBytes: store.memoryLimitInBytes)
         snapshots = SnapshotDesk(store: store)
         kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
+        forgotten = ForgottenMembers(gracePeriod: store.configuration.tombstoneGracePeriod)
     }
 
     /// The ownership that was published last.
@@ -113,10 +117,10 @@ package final class Replica: Sendable {
         }
     }
 
-    /// Removes what has expired, and deletions that need not be remembered, as ``GridStore/ShardedStore/sweep(budget:at:)`` does.
+    /// Ends what is overdue, and tells the store what a sweep has to keep; returns the time that a sweep is to go by.
     ///
-    /// After each round the store makes room for what waits in the outboxes, and for copies of hot keys.
-    package func sweep(budget: Int, at now: Moment) -> SweepResult {
+    /// It belongs on the thread of the control plane, whose placement it depends on.
+    package func prepareSweep(at now: Moment) -> WallTime {
         primacy.endHolds(at: now.instant)
         // Before it takes part, a node does not know what time it is for others.
         let wall = ownership.localIndex == nil ? now.wall : followClock(at: now)
@@ -124,6 +128,14 @@ package final class Replica: Sendable {
         primacy.covered.expire(at: now.instant)
         store.awaitOffers(!slots.isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed))
         noteWhetherSoleCopy(under: ownership)
+        return wall
+    }
+
+    /// Removes what has expired, and deletions that need not be remembered, as ``GridStore/ShardedStore/sweep(budget:at:)`` does.
+    ///
+    /// After each round the store makes room for what waits in the outboxes, and for copies of hot keys.
+    package func continueSweep(budget: Int, at now: Moment) -> SweepResult {
+        let wall = now.wall
         let result = store.sweep(budget: budget, at: wall)
         if result.didCompleteRound {
             maintainCopies(at: now.instant)
@@ -140,6 +152,11 @@ package final class Replica: Sendable {
             shortage.review(of: self, at: now.instant)
         }
         return result
+    }
+
+    /// Does both, for a driver with one thread.
+    package func sweep(budget: Int, at now: Moment) -> SweepResult {
+        continueSweep(budget: budget, at: Moment(instant: now.instant, wall: prepareSweep(at: now)))
     }
 
     /// Follows the memory limit, and frees the copies and decoded values that were not read for five to ten minutes.
@@ -176,7 +193,7 @@ package final class Replica: Sendable {
         let old = self.ownership
         let lost = old.localSlots.subtracting(ownership.localSlots).sorted
         recentWrites.ownershipChanged(to: ownership, losing: lost, at: clock.latest.wall)
-        for source in old.copySources { source.close() }
+        ownership.closeCopySources(of: old)
         primacy.replace(old, by: ownership)
         watchedAbsences.keep(where: ownership.isPrimary)
         CollectionEntries(of: store).note(hasPeers: ownership.table.members.count > 1)
@@ -185,7 +202,7 @@ package final class Replica: Sendable {
         slots.publish(ownership)
         if !lost.isEmpty { copyHolders.interrupt() }
         completeness.keep(ownership.localSlots)
-        changeWatch.note(.everything)
+        if !ownership.hasSameHosts(as: old) { changeWatch.note(.everything) }
         changeLog.ownershipChanged(to: ownership)
         waits.wakeAll(because: .placement)
     }
@@ -199,12 +216,6 @@ package final class Replica: Sendable {
     package func isRebalancing(at now: Instant) -> Bool {
         now.nanoseconds < offersEnd.load(ordering: .relaxed) || isLeaving
             || ownership.outboxes.contains { $0?.isHandingOver == true }
-    }
-
-    /// Whether there are `members`, and the slots were placed without them because all have left gracefully.
-    func haveLeft(_ members: [NodeID]) -> Bool {
-        let (table, dead) = (ownership.table, completeness.absentees)
-        return !members.isEmpty && members.allSatisfy { table.index(of: $0) == nil && !dead.contains($0) }
     }
 
     /// Whether somebody takes part or is gone whom the published ownership does not reflect.

@@ -7,9 +7,11 @@ import GridDeterminism
 /// A large entry exceeds the size of its batch, and counts as the batches that it would fill.
 struct HandoffWindow: Sendable {
     /// A batch has from one to so many equal parts of its limit.
-    private static let partCount = 8
-    /// The queueing delay above which batches shrink; a read of a slot that is not synced can take five round trips.
-    private static let targetDelay = Duration.milliseconds(20)
+    private static let partCount = 16
+    /// The queueing delay above which batches shrink is the shortest round trip, within these bounds.
+    ///
+    /// A read of a slot that is not synced can take five round trips. On a long link, delays of a few milliseconds are jitter.
+    private static let targetDelays = Duration.milliseconds(1)...Duration.milliseconds(20)
     /// After so long without slots, what was measured is outdated.
     private static let idleTime = Duration.seconds(1)
 
@@ -41,6 +43,7 @@ struct HandoffWindow: Sendable {
         guard now < activeUntil + roundTrip else { return (parts, shortestRoundTrip) = (1, roundTrip) }
         let shortest = min(shortestRoundTrip ?? roundTrip, roundTrip)
         shortestRoundTrip = shortest
-        parts = roundTrip - shortest > Self.targetDelay ? max(1, parts / 2) : min(parts + 1, Self.partCount)
+        let target = min(max(shortest, Self.targetDelays.lowerBound), Self.targetDelays.upperBound)
+        parts = roundTrip - shortest > target ? max(1, parts / 2) : min(parts + 1, Self.partCount)
     }
 }

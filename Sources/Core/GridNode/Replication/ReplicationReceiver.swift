@@ -149,7 +149,7 @@ struct ReplicationReceiver: ~Copyable {
         if remarks.slotByteCount > 0 { replica.ownership.suspect(SlotSet(late)) }
         let pause =
             remarks.slotByteCount > 0
-            ? pulledBytes.pause(afterSpending: remarks.slotByteCount, at: now.instant) : nil
+            ? pause(afterPulling: position + 1, byteCount: remarks.slotByteCount, at: now.instant) : .zero
         if receipt.isForNow {
             replica.slots.expectHandOver(at: now.instant)
         } else {
@@ -157,7 +157,7 @@ struct ReplicationReceiver: ~Copyable {
             replica.slots.receivedWhole(slots, at: now.instant)
         }
         if remarks.slotByteCount > 0 { postponeOtherZones(after: message.link, over: &rpc, at: now) }
-        let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause ?? .zero, missing: missing)
+        let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause, missing: missing)
         guard references.isEmpty || receipt.isForNow else {
             let batch = AwaitedReferences.Batch(
                 request: message.header.request, link: message.link, answer: answer,
@@ -169,6 +169,13 @@ struct ReplicationReceiver: ~Copyable {
         self.answer(
             message.header.request, on: message.link, with: answer,
             by: mayWait ? now.instant + DelayedAcknowledgements.maximumDelay : nil, over: &rpc, at: now)
+    }
+
+    /// For how long no more slots are wanted; changed keys in the same batch count, too, since they keep the node busy.
+    private mutating func pause(afterPulling entryCount: Int, byteCount: Int, at now: Instant) -> Duration {
+        max(
+            pulledBytes.pause(afterSpending: byteCount, at: now) ?? .zero,
+            replica.entryPace.pause(afterPulling: entryCount, at: now) ?? .zero)
     }
 
     /// Slots have come on a connection; while they come from this node's zone, the others need not send the same.
@@ -252,6 +259,7 @@ struct ReplicationReceiver: ~Copyable {
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         let (source, target) = (try reader.readNodeID(), try reader.readNodeID())
+        guard !replica.forgotten.contains(source) else { return }
         guard target != rpc.links.local.node else {
             return try serveBatch(message, &reader, from: source, over: &rpc, at: now)
         }

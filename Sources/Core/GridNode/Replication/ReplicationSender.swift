@@ -54,6 +54,8 @@ struct ReplicationSender: ~Copyable {
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
     private var flushes: [Flush] = []
+    /// Those of their outboxes, ascending: apart, because a search looks at nothing else.
+    private var numbers: [UInt32] = []
     /// Kept for its memory.
     private var spareBatch = WireWriter()
     /// Outboxes by their number.
@@ -67,6 +69,7 @@ struct ReplicationSender: ~Copyable {
         self.replica = replica
         self.configuration = configuration
         handOverBytes = RateLimit(countPerSecond: configuration.handOverBytesPerSecond)
+        replica.entryPace.addPlane(entriesPerSecond: configuration.handOverEntriesPerSecond)
     }
 
     var nextDeadline: Instant { timetable.next }
@@ -78,18 +81,13 @@ struct ReplicationSender: ~Copyable {
     mutating func ownershipChanged(to ownership: Ownership) {
         self.ownership = ownership
         for index in flushes.indices { flushes[index].referencedSlots = nil }
-        flushes.removeAll { flush in !ownership.outboxes.contains { $0 === flush.outbox } }
+        flushes.removeAll { ownership.outbox(of: $0.outbox.peer) !== $0.outbox }
+        numbers = flushes.map(\.outbox.number)
     }
 
     /// Something waits in an outbox: it goes at once if nothing was sent lately, and otherwise waits for company.
     mutating func wake(_ outbox: Outbox, over rpc: inout PeerRPC, at now: Moment) {
-        let index = index(of: outbox) ?? flushes.count
-        if index == flushes.count {
-            // The published ownership may be newer than the one that this plane was told of.
-            guard replica.ownership.outboxes.contains(where: { $0 === outbox }) else { return }
-            let repair = RepairScheduler(for: outbox, replica: replica, configuration: configuration)
-            flushes.append(Flush(outbox: outbox, repair: repair))
-        }
+        guard let index = index(of: outbox) ?? add(outbox) else { return }
         let interval = rpc.window(to: outbox.address).interval
         let isQuiet =
             flushes[index].inFlightCount == 0 && now.instant.elapsed(since: flushes[index].sentAt) >= interval
@@ -103,8 +101,7 @@ struct ReplicationSender: ~Copyable {
     /// Looks after the outbox that is due first; an earlier deadline may have taken the place of this one.
     mutating func flushNext(over rpc: inout PeerRPC, at now: Moment) {
         guard let number = timetable.takeDue(at: now.instant),
-            let index = flushes.firstIndex(where: { $0.outbox.number == number }),
-            flushes[index].dueAt <= now.instant
+            let index = index(ofNumber: number), flushes[index].dueAt <= now.instant
         else { return }
         flushes[index].dueAt = .distantFuture
         flush(index, over: &rpc, at: now)
@@ -181,6 +178,16 @@ struct ReplicationSender: ~Copyable {
         flush(index, over: &rpc, at: now)
     }
 
+    /// It is known what follows from the answers of an owner.
+    mutating func receive(
+        _ outcomes: [ReplicaComparison.Outcome], rest: ReplicaComparison, of outbox: Outbox,
+        over rpc: inout PeerRPC, at now: Moment
+    ) {
+        guard let index = index(of: outbox) else { return }
+        flushes[index].repair.receive(outcomes, rest: rest, over: &rpc, at: now)
+        flush(index, over: &rpc, at: now)
+    }
+
     /// The time for a request is over; returns whether it gets more, being a batch in a long queue whose head is being confirmed.
     func waitsLonger(for request: PeerRequest.Key, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         guard let pending = rpc[request], case .batch(let outbox, false) = pending.purpose,
@@ -220,7 +227,35 @@ struct ReplicationSender: ~Copyable {
     // MARK: Steps
 
     /// `nil` when the outbox belongs to nobody any more.
-    private func index(of outbox: Outbox) -> Int? { flushes.firstIndex { $0.outbox === outbox } }
+    private func index(of outbox: Outbox) -> Int? {
+        index(ofNumber: outbox.number).flatMap { flushes[$0].outbox === outbox ? $0 : nil }
+    }
+
+    private func index(ofNumber number: UInt32) -> Int? {
+        let position = position(ofNumber: number)
+        return position < numbers.count && numbers[position] == number ? position : nil
+    }
+
+    private func position(ofNumber number: UInt32) -> Int {
+        var (lower, upper) = (0, numbers.count)
+        while lower < upper {
+            let middle = (lower + upper) / 2
+            if numbers[middle] < number { lower = middle + 1 } else { upper = middle }
+        }
+        return lower
+    }
+
+    /// Begins to flush an outbox, unless it belongs to nobody any more.
+    @inline(never)
+    private mutating func add(_ outbox: Outbox) -> Int? {
+        // The published ownership may be newer than the one that this plane was told of.
+        guard replica.ownership.outbox(of: outbox.peer) === outbox else { return nil }
+        let position = position(ofNumber: outbox.number)
+        let repair = RepairScheduler(for: outbox, replica: replica, configuration: configuration)
+        flushes.insert(Flush(outbox: outbox, repair: repair), at: position)
+        numbers.insert(outbox.number, at: position)
+        return position
+    }
 
     @inline(never)
     private func noteRefusal(_ receipt: ReplicationReceipt, of batch: PeerRequest.Key, in outbox: Outbox) {
@@ -306,6 +341,7 @@ struct ReplicationSender: ~Copyable {
                 within: configuration.batchByteLimit * configuration.maximumBatchesInFlight,
                 extra: configuration.batchByteLimit
                     * (window.batchCount - configuration.maximumBatchesInFlight))
+            && replica.entryPace.maySend(at: now)
     }
 
     /// The member that the next batch of an outbox is handed to: its owner, or one that may reach it while this node does not.
@@ -375,6 +411,7 @@ struct ReplicationSender: ~Copyable {
         }
         content.remarks.vetoes = Vetoes(replica: replica).vetoes(against: outbox, in: content.finishedSlots)
         handOverBytes.spend(flushes[index].hintCount > 0 ? batch.count : content.remarks.slotByteCount)
+        if content.slotEntryCount > 0 { replica.entryPace.noteSent(content.slotEntryCount, at: now.instant) }
         flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
         let (source, placement) = (rpc.links.local.node, ownership.table.fingerprint)
         let kind = content.deltaCount > 0 ? DataKind.replicateWithDeltas : DataKind.replicate
@@ -399,7 +436,7 @@ struct ReplicationSender: ~Copyable {
         if content.remarks.allowsDelay { flushes[index].delayed.insert(request) }
         if content.remarks.slotByteCount > 0 {
             flushes[index].window.sentSlots(
-                byteCount: content.remarks.slotByteCount, in: request, at: now.instant)
+                byteCount: content.slotCost, in: request, at: now.instant)
         }
         let timeout = flushes[index].patience.timeout(atMost: configuration.batchTimeout)
         rpc.set(.request(request), at: now.instant + timeout)

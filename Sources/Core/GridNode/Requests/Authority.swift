@@ -69,12 +69,12 @@ struct Authority {
         lacksEntry: Bool = false, at replica: Replica
     ) -> Obstacle? {
         if access != .read, !replica.noteAttempt(onKey: key), isOrdered { return .again }
-        guard isOrdered else { return nil }
         if deadline.packed != .max, access.isWrite, replica.clock.latest >= deadline,
             !PlantedDefect.lateOrder.isPlanted
         {
             return .again
         }
+        guard isOrdered else { return nil }
         if access == .conditionalWrite || access == .isolatedRead, replica.primacy.isHeld(at: now) {
             return .again
         }

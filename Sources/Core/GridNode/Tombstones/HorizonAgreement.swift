@@ -21,6 +21,8 @@ struct HorizonAgreement: Sendable {
         var placedAt: HybridTimestamp
         /// Every write up to this stamp has reached all owners.
         var delivered: HybridTimestamp
+        /// Since when it has compared its copies twice with every owner that it is to ask; members up to 0.3.0 do not tell.
+        var comparedSince = WallTime(milliseconds: 0)
     }
 
     /// How long a round takes in a small cluster.
@@ -28,8 +30,11 @@ struct HorizonAgreement: Sendable {
     /// For every so many members it takes once as long again, so that the first one is not kept busy.
     private static let membersForInterval = 64
 
-    /// How long after the latest placement owners may still find out, by comparing, that they lack a deletion; in a cluster in
-    /// which one round asks all of them.
+    /// How long before its answer a check may have been made.
+    static let checkMargin = Duration.seconds(5)
+
+    /// How long after the latest placement a member is taken to have compared its copies, if it does not say so; in a cluster in
+    /// which one round asks all members.
     private let comparingTime: Duration
     /// When the next round begins, or `nil` before the node takes part.
     private(set) var nextRoundAt: Instant?
@@ -70,7 +75,9 @@ struct HorizonAgreement: Sendable {
         else { return nil }
         // Who is alone has nobody to compare with.
         let rounds = 1 + max(0, memberCount - 2) / CheckSchedule.membersAtOnce
-        let isCompared = memberCount == 1 || placedAt.wall + comparingTime * rounds <= delivered.wall
+        let isCompared =
+            memberCount == 1 || placedAt.wall + comparingTime * rounds <= delivered.wall
+            || known.allSatisfy { placedAt.wall + Self.checkMargin <= $0.comparedSince }
         return isCompared && placedAt <= delivered ? delivered : nil
     }
 }
@@ -80,6 +87,7 @@ extension WireWriter {
         write(progress.placement)
         write(progress.placedAt.packed)
         write(progress.delivered.packed)
+        write(progress.comparedSince.milliseconds)
     }
 }
 
@@ -88,6 +96,7 @@ extension WireReader {
     mutating func readProgress() throws(WireError) -> HorizonAgreement.Progress {
         HorizonAgreement.Progress(
             placement: try readUInt64(), placedAt: HybridTimestamp(packed: try readUInt64()),
-            delivered: HybridTimestamp(packed: try readUInt64()))
+            delivered: HybridTimestamp(packed: try readUInt64()),
+            comparedSince: WallTime(milliseconds: remainingByteCount > 0 ? try readUInt64() : 0))
     }
 }

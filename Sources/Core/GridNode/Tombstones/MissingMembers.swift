@@ -15,7 +15,7 @@ struct MissingMembers: Sendable {
     /// How many are remembered: those that never come back must not fill the memory.
     private static let capacity = 1_024
     /// How many a new process is told of; one that stays away is enough.
-    fileprivate static let toldCount = 16
+    static let toldCount = 16
 
     /// After so long their deletions are forgotten anyway.
     private let gracePeriod: Duration
@@ -40,6 +40,14 @@ struct MissingMembers: Sendable {
         }
     }
 
+    func member(named name: String) -> NodeID? {
+        losses.first { $0.member.name.utf8.elementsEqual(name.utf8) }?.member
+    }
+
+    mutating func removeAll(where isForgotten: (NodeID) -> Bool) {
+        losses.removeAll { isForgotten($0.member) }
+    }
+
     mutating func add(_ loss: Loss) {
         guard !losses.contains(where: { $0.member.hasSameName(as: loss.member) && $0.at >= loss.at }) else {
             return
@@ -62,9 +70,11 @@ extension WireWriter {
 
 extension WireReader {
     @_lifetime(self: copy self)
-    mutating func readLosses() throws(WireError) -> [MissingMembers.Loss] {
+    mutating func readLosses(maximumCount: Int = MissingMembers.toldCount) throws(WireError)
+        -> [MissingMembers.Loss]
+    {
         var losses: [MissingMembers.Loss] = []
-        for _ in 0..<(try readCount(of: "missing members", maximum: MissingMembers.toldCount)) {
+        for _ in 0..<(try readCount(of: "missing members", maximum: maximumCount)) {
             losses.append(.init(member: try readNodeID(), at: WallTime(milliseconds: try readUInt64())))
         }
         return losses

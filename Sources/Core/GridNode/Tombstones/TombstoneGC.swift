@@ -20,9 +20,12 @@ struct TombstoneGC: Sendable {
     private let replica: Replica
     private let isRepaired: Bool
     private var lineage = Lineage()
+    /// How much time the monotonic clock had missed when this node last added a generation.
+    private var skippedTime = Duration.zero
     private var missing: MissingMembers
     private var horizon: HorizonAgreement
     private var retention = TombstoneRetention()
+    private var checks = CheckHistory()
     private var formerSlots: FormerSlots
 
     init(replica: Replica, configuration: NodeConfiguration) {
@@ -40,6 +43,9 @@ struct TombstoneGC: Sendable {
 
     /// Another member has come or gone.
     mutating func note(_ change: MemberChange, at wall: WallTime) { missing.note(change, at: wall) }
+
+    /// The process of that name which has failed and is still waited for.
+    func missingMember(named name: String) -> NodeID? { missing.member(named: name) }
 
     mutating func ownershipChanged(to ownership: Ownership, at now: Instant) {
         if horizon.nextRoundAt == nil { horizon.beginRound(among: ownership.table.members.count, at: now) }
@@ -67,6 +73,7 @@ struct TombstoneGC: Sendable {
             effects.wokenOutboxes += due.filter { $0.requestCheck() == .wakesFlusher }
         }
         let agreed = horizon.takeHeard(placedAs: placement)
+        missing.removeAll { [replica] in replica.forgotten.contains($0) }
         // Whoever is missing may come back with anything.
         guard let local = ownership.localIndex, replica.completeness.absentees.isEmpty,
             missing.latest(at: now.wall).isEmpty, !replica.isPlacementDue
@@ -80,6 +87,13 @@ struct TombstoneGC: Sendable {
         else { return }
         // Owners compare their copies regularly only when they have them.
         progress.placedAt = ownership.isGuest ? .zero : max(progress.placedAt, handoff.settledAt)
+        if isRepaired {
+            progress.comparedSince = checks.review(ownership, of: replica, at: now.wall)
+            // Other members have settled at about the same time.
+            let due = checks.outboxes(
+                checkedBefore: progress.placedAt.wall + HorizonAgreement.checkMargin * 2)
+            effects.wokenOutboxes += due.filter { $0.requestCheck() == .wakesFlusher }
+        }
         guard local != 0 else {
             if let stamp = horizon.receive(progress, from: 0, of: ownership.table.members.count) {
                 horizon.hear(stamp, placedAs: placement)
@@ -121,9 +135,13 @@ struct TombstoneGC: Sendable {
         guard membership.isJoined else { return }
         let (wall, period) = (replica.followClock(at: now), replica.kinship.period)
         guard !lineage.isUpToDate(at: wall, period: period) else { return }
-        // Who stays away for a while does not look after the others, and cannot say who is there.
+        // After a suspend, the stamps of messages that have waited can lead the clock through the periods that the node has missed.
+        let skipped = replica.time.continuousTime(at: now.instant).elapsed(since: now.instant)
+        let hasSlept = skipped - exchange(&skippedTime, with: skipped) > period / 2
+        // Neither then, nor while it stays away for a while, can the node say who is there.
         let memberCount =
-            membership.isHeldDown ? 0 : membership.members.count { $0.state == .alive && !$0.wantsNoSlots }
+            hasSlept || membership.isHeldDown
+            ? 0 : membership.members.count { $0.state == .alive && !$0.wantsNoSlots }
         lineage.advance(
             to: wall, period: period, memberCount: memberCount, view: replica.ownership.table.fingerprint)
         replica.kinship.marks = lineage.recentMarks

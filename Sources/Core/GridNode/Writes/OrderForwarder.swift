@@ -29,6 +29,8 @@ struct OrderForwarder: ~Copyable {
         fileprivate var expiredDeadline: HybridTimestamp?
         /// The member whose connection broke during the last attempt; there is no time to wait for it twice.
         fileprivate var cutOff: NodeID?
+        /// The outbox whose writes it has begun to wait for, and where these end.
+        fileprivate var awaited: (outbox: UInt32, mark: UInt64)?
 
         /// Whether a write that is harmless to repeat, and so needs no doubt, may have been carried out.
         fileprivate var isRepeated = false
@@ -352,7 +354,7 @@ struct OrderForwarder: ~Copyable {
         {
             return refusal == .inDoubt ? timeOut(order) : .answer(order, refusal)
         }
-        if wouldOvertake(order, at: ownership.outboxes[Int(choice.node)], at: now) {
+        if wouldOvertake(&order, at: ownership.outboxes[Int(choice.node)], at: now) {
             rpc.probe(address, at: now)
             return pause(order, at: now)
         }
@@ -419,11 +421,18 @@ struct OrderForwarder: ~Copyable {
     }
 
     /// Whether a write of concern `local` that was made here has yet to reach the member, and is worth waiting for.
-    private func wouldOvertake(_ order: borrowing Order, at outbox: Outbox?, at now: Moment) -> Bool {
+    ///
+    /// Later writes do not count, or a key that is written all the time would hold up every request for as long as it may wait.
+    private func wouldOvertake(_ order: inout Order, at outbox: Outbox?, at now: Moment) -> Bool {
         guard replica.recentWrites.hasUnordered(at: now.wall), let outbox,
-            now.instant < order.beganAt + configuration.patience
+            now.instant < order.beganAt + configuration.patience,
+            order.decision.keys.contains(where: outbox.isSending)
         else { return false }
-        return order.decision.keys.contains(where: outbox.isSending)
+        if let awaited = order.history.awaited, awaited.outbox == outbox.number {
+            return !outbox.hasDeliveredKeys(before: awaited.mark)
+        }
+        order.history.awaited = (outbox.number, outbox.mark)
+        return true
     }
 
     /// Looks after an attempt that takes long.

@@ -323,7 +323,7 @@ struct WitnessPoll: ~Copyable {
             let missed = ownership.nodes(poll.round.missed)
             // The others close their connections to a member that has said good-bye.
             if replica.primacy.hasResigned { return .retry(order, after: .notPrimary) }
-            if replica.haveLeft(missed) { return .retry(order, after: .again) }
+            if replica.completeness.haveLeft(missed) { return .retry(order, after: .again) }
             // An owner that does not answer is never a missing key.
             let failure = OperationFailure.ownersUnreachable(answered: 0, required: 1, unreachable: missed)
             return .answer(order, .decided(.failed(failure)))

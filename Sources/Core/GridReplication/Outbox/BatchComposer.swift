@@ -6,6 +6,11 @@ package import GridWire
 
 /// What a batch holds.
 package struct BatchContent: Hashable, Sendable {
+    /// What an entry of a slot counts as beside its bytes, so that a batch of small ones is merged in about a millisecond, too.
+    static let entryOverheadByteCount = 192
+
+    /// How many entries of slots it has.
+    package fileprivate(set) var slotEntryCount = 0
     /// How many keys were taken that had waited one by one.
     package fileprivate(set) var keyCount = 0
     /// How many of them went as deltas, whose counted list then comes first.
@@ -13,6 +18,9 @@ package struct BatchContent: Hashable, Sendable {
     /// The slots whose handoff, or whose repair with a veto, it completes.
     package internal(set) var finishedSlots = SlotSet()
     package var remarks = BatchRemarks()
+
+    /// The bytes of its slots, with the overhead of their entries.
+    package var slotCost: Int { remarks.slotByteCount + slotEntryCount * Self.entryOverheadByteCount }
 }
 
 /// Gathers what waits in an outbox into one batch of bounded size.
@@ -49,10 +57,10 @@ struct BatchComposer {
     private var entryCount = 0
     private var stepCount = 0
 
-    /// How many items and steps of a scan one batch takes at most, so that empty slots do not make it endless.
+    /// How many items one batch takes at most, so that it takes about a millisecond even if little is to be sent.
     private static let maximumStepCount = 2_048
-    /// One bucket of the index at a time: a batch of large entries must not outgrow what the owner accepts.
-    private static let entriesPerScanStep = 1
+    /// How many items a step of a scan counts as; an entry that is looked at and not sent counts as one.
+    private static let scanCost = 8
 
     init(
         byteLimit: Int, slotByteLimit: Int, deltas capabilities: Capabilities, allowsLabels: Bool,
@@ -213,15 +221,21 @@ struct BatchComposer {
         let (selection, countBefore) = (delivery.selection, entryCount - sentCount)
         var cursor = selection == .nothing ? nil : start
         while let position = cursor, !isFull {
-            stepCount += 1
-            cursor = store.scan(slot: delivery.slot, from: position, limit: Self.entriesPerScanStep) {
+            stepCount += Self.scanCost
+            // A batch of large entries must not outgrow what the owner accepts.
+            let room = byteLimit - entries.count - deltas.count
+            cursor = store.scan(slot: delivery.slot, from: position, to: delivery.range?.end, byteLimit: room)
+            {
                 selection.contains(KeyVersion($1, ofKey: $0)) ? .whole : .outline
             } _: { key, metadata, stored in
-                guard selection.contains(KeyVersion(metadata.version, ofKey: key)) else { return }
+                guard selection.contains(KeyVersion(metadata.version, ofKey: key)) else {
+                    return stepCount += 1
+                }
                 write(key, metadata, stored)
                 entryCount += 1
+                content.slotEntryCount += 1
+                byteLimit -= BatchContent.entryOverheadByteCount
             }
-            if let next = cursor, delivery.range?.contains(next) == false { cursor = nil }
         }
         if cursor == nil, delivery.mayReplace, selection != .everything,
             entryCount - countBefore < selection.count,

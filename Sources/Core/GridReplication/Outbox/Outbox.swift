@@ -97,8 +97,10 @@ package final class Outbox: Sendable {
         state.withLock { $0.enqueue(slots, for: reason) }
     }
 
-    /// The member will own nothing: forgets the handoffs that have not been sent, until another one is enqueued.
-    package func cancelHandOvers() { state.withLock { $0.cancelHandOvers() } }
+    /// Forgets the handoffs that have not been sent, except those of the slots that the member still owns.
+    package func cancelHandOvers(except owned: SlotSet = SlotSet()) {
+        state.withLock { $0.cancelHandOvers(except: owned) }
+    }
 
     /// Remembers that the owner asked for entries of a slot.
     package func enqueue(_ selection: SlotSelection, of slot: KeySlot, in range: ScanRange? = nil)
@@ -220,6 +222,11 @@ package final class Outbox: Sendable {
     /// The slots that wait for a ``RepairReason/laterHandOver`` are not compared before `end`.
     package func postponeLaterHandOvers(until end: Instant) {
         state.withLock { $0.laterHandOversAt = max($0.laterHandOversAt ?? end, end) }
+    }
+
+    /// Shortens a postponement that would last beyond `end`.
+    package func limitPostponement(to end: Instant) {
+        state.withLock { $0.laterHandOversAt = $0.laterHandOversAt.map { min($0, end) } }
     }
 
     package var missed: MissedChanges { state.withLock { $0.missed } }
@@ -476,6 +483,9 @@ package final class Outbox: Sendable {
 
     /// Whether slots wait to be handed over, or entries of slots to be sent.
     package var isHandingOver: Bool { state.withLock { $0.isHandingOver } }
+
+    /// Grows whenever a handoff to the owner gets on.
+    package var handOverProgress: UInt64 { state.withLock { $0.handOverProgress } }
 
     /// Whether nothing waits but what the owner lacks of slots.
     package var holdsOnlySlots: Bool {

@@ -46,7 +46,7 @@ struct OutboxState: Sendable {
     /// No entry that is carried expires earlier.
     private var firstExpiry = WallTime.maximum
     var slots = RepairQueue()
-    /// Until when later handoffs wait, because the owner gets those slots from its own zone.
+    /// Until when later handoffs wait, because the owner gets those slots from its own zone, or stands in for a member that restarts.
     var laterHandOversAt: Instant?
     var missed = MissedChanges()
     /// What comparisons found that the owner lacks, or what it asked for.
@@ -63,6 +63,8 @@ struct OutboxState: Sendable {
     private var overflowed = SlotSet()
     /// When the owner last confirmed a batch.
     private(set) var confirmedAt = WallTime(milliseconds: 0)
+    /// Grows whenever a handoff gets on: the owner turns out to have a slot, or confirms entries of one.
+    private(set) var handOverProgress: UInt64 = 0
     /// What has changed of the keys that the member copied.
     var news = NewsQueue()
     /// The slot that was sent in part.
@@ -71,8 +73,6 @@ struct OutboxState: Sendable {
     private var isScanning = false
     private var flights: [Flight] = []
     private var isFlusherAwake = false
-    /// Whether what the current comparison finds for a handoff is not wanted any more.
-    private var isHandOverCancelled = false
     private var overflowCount: UInt64 = 0
     private(set) var mark: UInt64 = 0
     /// How many of the next batches have to be acknowledged at once.
@@ -275,16 +275,16 @@ struct OutboxState: Sendable {
     mutating func enqueue(_ added: SlotSet, for reason: RepairReason) -> Outbox.Admission {
         guard !added.isEmpty else { return .queued }
         slots.insert(added, for: reason)
-        if reason == .handOver || reason == .laterHandOver { isHandOverCancelled = false }
         // The next check comes by itself.
         return reason == .suspicion ? .queued : wake()
     }
 
-    mutating func cancelHandOvers() {
-        isHandOverCancelled = true
-        slots.removeHandOvers()
-        deliveries.removeHandOvers()
-        if case .slot(let delivery, _, _) = scan, delivery.isHandOver { scan = nil }
+    mutating func cancelHandOvers(except owned: SlotSet) {
+        slots.removeHandOvers(except: owned)
+        deliveries.removeHandOvers(except: owned)
+        if case .slot(let delivery, _, _) = scan, delivery.isHandOver, !owned.contains(delivery.slot) {
+            scan = nil
+        }
     }
 
     /// The owner asks for these entries of a slot.
@@ -340,7 +340,8 @@ struct OutboxState: Sendable {
 
     mutating func finishComparison(with delivery: SlotDelivery) {
         if delivery.range == nil { slots.finish(delivery.slot) }
-        if delivery.isHandOver, isHandOverCancelled { return }
+        if delivery.isHandOver, slots.cancelled.contains(delivery.slot) { return }
+        if delivery.isHandOver, delivery.selection == .nothing { handOverProgress += 1 }
         if delivery.selection != .nothing || delivery.hasVeto && !delivery.isHandOver {
             deliveries.append(delivery)
         } else if delivery.isHandOver, delivery.range == nil, !slots[.handOver].contains(delivery.slot) {
@@ -524,6 +525,7 @@ struct OutboxState: Sendable {
         let flight = flights.remove(at: index)
         releaseKeys()
         confirmedAt = wall
+        for case .slot(let delivery, _, _) in flight.items where delivery.isHandOver { handOverProgress += 1 }
         if let oldest = flight.oldestChange { lag.add(wall.elapsed(since: oldest.wall)) }
     }
 

@@ -33,6 +33,8 @@ struct RepairQueue: Sendable {
     /// The slot with evictions whose turn it was last.
     private var lastTurn: UInt16 = 0
     private var current = (slots: SlotSet(), reason: RepairReason.repair)
+    /// The slots of the current comparison whose handoff is not wanted any more.
+    private(set) var cancelled = SlotSet()
     /// At most one for each slot.
     private var pauses: [ComparisonPause] = []
 
@@ -73,7 +75,12 @@ struct RepairQueue: Sendable {
 
     mutating func insert(_ slots: SlotSet, for reason: RepairReason) { self[reason].formUnion(slots) }
 
-    mutating func removeHandOvers() { (self[.handOver], self[.laterHandOver]) = (SlotSet(), SlotSet()) }
+    mutating func removeHandOvers(except kept: SlotSet) {
+        for reason in [RepairReason.handOver, .laterHandOver] where !self[reason].isEmpty {
+            self[reason] = self[reason].intersection(kept)
+        }
+        if current.reason == .handOver { cancelled.formUnion(current.slots.subtracting(kept)) }
+    }
 
     mutating func takeGaps() -> SlotSet { exchange(&self[.gap], with: SlotSet()) }
 
@@ -128,7 +135,7 @@ struct RepairQueue: Sendable {
         guard let reason = [.handOver, .repair, .doubt].first(where: { !self[$0].isEmpty }) else {
             return nil
         }
-        current = (exchange(&self[reason], with: SlotSet()), reason)
+        (current, cancelled) = ((exchange(&self[reason], with: SlotSet()), reason), SlotSet())
         // A handoff asks the same questions, and sends at least as much.
         for covered in reason == .handOver ? [RepairReason.laterHandOver, .doubt] : [] {
             self[covered] = self[covered].subtracting(current.slots)
@@ -141,7 +148,9 @@ struct RepairQueue: Sendable {
     mutating func finish(_ slots: SlotSet) { current.slots = current.slots.subtracting(slots) }
 
     /// The owner did not answer: what is being compared waits again.
-    mutating func abandon() { insert(exchange(&current.slots, with: SlotSet()), for: current.reason) }
+    mutating func abandon() {
+        insert(exchange(&current.slots, with: SlotSet()).subtracting(cancelled), for: current.reason)
+    }
 }
 
 /// What is to be sent of slots, in order.
@@ -160,8 +169,8 @@ struct Deliveries: Sendable {
         entryCount += delivery.selection.count
     }
 
-    mutating func removeHandOvers() {
-        let rest = waiting[first...].filter { !$0.isHandOver }
+    mutating func removeHandOvers(except kept: SlotSet) {
+        let rest = waiting[first...].filter { !$0.isHandOver || kept.contains($0.slot) }
         self = Deliveries()
         for delivery in rest { append(delivery) }
     }

@@ -37,6 +37,8 @@ package struct ReadOperation: Sendable {
     private let demandsOwners: Bool
     /// Nothing older will do.
     private let floor: Version?
+    /// The owner whose answer is waited for even when there are enough others.
+    private var awaited: UInt16?
     /// Who may be asked besides, in order.
     private var others: [UInt16]
     private var askedOtherCount = 0
@@ -63,9 +65,11 @@ package struct ReadOperation: Sendable {
     ///
     /// With a `floor`, further owners are asked until one holds that version or a newer one.
     ///
-    /// When it `demandsOwners`, what others know is looked at, but does not count as one of the answers.
+    /// When it `demandsOwners`, what others know is looked at, but does not count as one of the answers. The answer of
+    /// an `awaited` owner is needed in any case, unless it fails or ``stopAwaiting()`` is called.
     package init(
         required: Int, demandsOwners: Bool = false, floor: Version? = nil, owners: [UInt16], others: [UInt16],
+        awaiting awaited: UInt16? = nil,
         local: (node: UInt16, answer: ReplicaAnswer)? = nil,
         leftover: StoredForm? = nil
     ) {
@@ -74,13 +78,29 @@ package struct ReadOperation: Sendable {
         self.demandsOwners = demandsOwners
         self.floor = floor
         self.others = others
+        self.awaited = awaited
         self.leftover = leftover
         unasked = owners
         if let local { record(local.answer, from: local.node, isOwner: true) }
     }
 
     /// Begins: the first step.
-    package mutating func start() -> Step { advance() }
+    package mutating func start() -> Step {
+        guard let index = unasked.firstIndex(where: { $0 == awaited }) else { return advance() }
+        let first = unasked.remove(at: index)
+        waitingFor.append(first)
+        guard case .ask(let further) = advance() else { return .ask([first]) }
+        return .ask([first] + further)
+    }
+
+    /// The awaited owner, while its answer is missing.
+    package var missingOwner: UInt16? { awaited.flatMap { waitingFor.contains($0) ? $0 : nil } }
+
+    /// The awaited owner is silent: the other answers will do.
+    package mutating func stopAwaiting() -> Step {
+        awaited = nil
+        return take(advance())
+    }
 
     /// A node answered; `isOwner` tells whether it takes itself for an owner.
     package mutating func receive(
@@ -176,6 +196,7 @@ package struct ReadOperation: Sendable {
 
     private mutating func advance() -> Step {
         if answered.count >= required {
+            guard missingOwner == nil else { return .wait }
             if let newest, isNewEnough(newest) {
                 return .finished(.newest(newest, stale: staleNodes(below: newest.metadata.version)))
             }

@@ -21,9 +21,9 @@ package enum SlotSelection: Hashable, Sendable {
         }
     }
 
-    package func contains(_ version: KeyVersion) -> Bool {
+    package func contains(_ version: @autoclosure () -> KeyVersion) -> Bool {
         guard case .versions(let names) = self else { return true }
-        return names.containsInOrder(version.shortName)
+        return names.containsInOrder(version().shortName)
     }
 }
 

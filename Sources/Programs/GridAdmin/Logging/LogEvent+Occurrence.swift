@@ -67,7 +67,8 @@ extension LogEvent {
         case .unfinished(let handOver):
             self = LogEvent(.warn, "node.hand_over_unfinished").with("member", handOver.owner.name)
                 .with("keys", handOver.keyCount).with("slots", handOver.slotCount)
-                .with("remedy", "entries with no other replica are lost; raise leave_timeout")
+                .with(
+                    "remedy", "entries with no other replica are lost; raise leave_timeout or max_leave_time")
         case .troubled(let report):
             self = LogEvent(report)
         case .changed(let change):
@@ -252,7 +253,12 @@ extension LogEvent {
         case .replaced(_, let previous): event = event.with("previous_epoch", previous.epoch)
         case .renewed(_, let former):
             event = event.with("previous_epoch", former.epoch)
-                .with("reason", "an earlier process of this node started with a clock that was ahead")
+                .with(
+                    "reason",
+                    member.id.epoch == former.epoch &+ 1
+                        ? "an earlier process of this node started with a clock that was ahead"
+                        : "an operator has forgotten this node or one on its side, so it has discarded its entries"
+                )
         case .contested(_, let claimant):
             let shared = claimant.id.hasSameName(as: member.id) ? "names" : "addresses"
             event = event.with("claimant", claimant.id.name).with("claimant_address", claimant.address)

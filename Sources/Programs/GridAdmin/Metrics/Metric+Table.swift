@@ -256,6 +256,13 @@ extension Metric {
             .seconds(.milliseconds($0.startedAt.milliseconds))
         },
         Metric(
+            .gauge, "gridcache_longest_stall_seconds",
+            "Longest time in the last one to two minutes for which a thread did not return to its event loop.",
+            labels: ["thread"]
+        ) { snapshot in
+            snapshot.stalls.map { Sample(labels: [("thread", $0.thread)], value: .seconds($0.duration)) }
+        },
+        Metric(
             .counter, "process_cpu_seconds_total", "User and system CPU time of the process."
         ) {
             .seconds($0.process.userTime + $0.process.systemTime)

@@ -17,4 +17,5 @@ struct MetricSnapshot: Sendable {
     var process: ProcessUsage
     var program = ProgramStatistics()
     var snapshots = SnapshotStatistics()
+    var stalls: [(thread: String, duration: Duration)] = []
 }

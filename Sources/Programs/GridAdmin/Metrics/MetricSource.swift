@@ -1,5 +1,6 @@
 import GridCache
 import GridDeterminism
+import GridDriver
 import GridRuntime
 import GridSidecar
 import GridSnapshot
@@ -19,6 +20,7 @@ struct MetricSource: Sendable {
             http: counters?.statistics ?? HTTPStatistics(),
             cutConnectionCount: server?.cutConnectionCount ?? 0,
             process: .current, program: node.programStatistics(),
-            snapshots: node.cache.snapshots.service?.statistics ?? SnapshotStatistics())
+            snapshots: node.cache.snapshots.service?.statistics ?? SnapshotStatistics(),
+            stalls: node.driver.longestStalls)
     }
 }

@@ -1,4 +1,4 @@
-import GridCache
+package import GridCache
 import GridDocument
 import GridIdentity
 import GridLink
@@ -18,6 +18,8 @@ struct SafetyReport {
     let replicaCount: Int
     /// Who left lately, as in a rolling upgrade, and probably comes back.
     var latestLeavers: Set<String> = []
+    /// About how long the handoff will take.
+    var leaveTime = Duration.zero
 
     var document: DocumentValue {
         .map([
@@ -26,6 +28,7 @@ struct SafetyReport {
             .init("obstacles", .list(obstacles.map(DocumentValue.text))),
             .init("remaining_members", .number(others.count)),
             .init("remaining_copies", .number(min(replicaCount, others.count))),
+            .init("estimated_leave_seconds", .number(Int(leaveTime.components.seconds))),
         ])
     }
 
@@ -93,5 +96,12 @@ extension SafetyReport {
         self.init(
             nodeName: cache.memberName, members: cache.members, custodies: await cache.custodies,
             replicaCount: Int(cache.host.identity.settings.replicaCount), latestLeavers: latestLeavers)
+    }
+}
+
+extension GridCache {
+    /// Why this member should not be stopped now, as `/v1/safe-to-stop` tells.
+    package var obstaclesToStopping: [String] {
+        get async { await SafetyReport(of: self).obstacles }
     }
 }

@@ -19,7 +19,11 @@ struct ControlRoute {
         case ("/v1/log-level", "GET"): return .text(.ok, controls.logLevel())
         case ("/v1/log-level", "PUT"): return setLogLevel(to: request.body)
         case ("/v1/leave", "PUT"):
-            controls.end()
+            let restart = request.parameters["restart"] ?? "false"
+            guard ["true", "false"].contains(restart) else {
+                return .text(.badRequest, "restart must be true or false")
+            }
+            controls.end(restart == "true")
             return HTTPResponse(.noContent)
         case ("/v1/drain", _):
             return .notAllowed("use PUT to drain the node and DELETE to resume", "GET, PUT, DELETE")

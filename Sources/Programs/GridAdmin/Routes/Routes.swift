@@ -11,7 +11,7 @@ struct Routes: Sendable {
     /// Who left that long ago is not expected back.
     private static let longestRestart = Duration.seconds(600)
     /// What a key or a name follows.
-    static let pathsOfKeys = ["/v1/keys/", "/v1/owners/", "/v1/tags/", "/v1/namespaces/"]
+    static let pathsOfKeys = ["/v1/keys/", "/v1/owners/", "/v1/tags/", "/v1/namespaces/", "/v1/members/"]
     /// The other paths that there are.
     static let paths = ControlRoute.paths.union([
         "/", "/livez", "/readyz", "/metrics", "/v1/changes", "/v1/cluster", "/v1/load", "/v1/ring",
@@ -33,6 +33,9 @@ struct Routes: Sendable {
             guard let name = path.suffix(behind: prefix) else { continue }
             return await InvalidationRoute(cache: node.cache, isOfNamespace: isOfNamespace).response(
                 to: request, encodedName: name)
+        }
+        if let name = path.suffix(behind: "/v1/members/") {
+            return await MemberRoute(driver: node.driver).response(to: request, encodedName: name)
         }
         if path == "/v1/changes" { return await changes.response(to: request) }
         if path == SnapshotRoute.path { return await SnapshotRoute(cache: node.cache).response(to: request) }
@@ -101,7 +104,9 @@ struct Routes: Sendable {
     private var safetyReport: SafetyReport {
         get async {
             let start = SystemClock().wall - Self.longestRestart
-            return await SafetyReport(of: node.cache, latestLeavers: history.departures(since: start))
+            var report = await SafetyReport(of: node.cache, latestLeavers: history.departures(since: start))
+            report.leaveTime = node.driver.estimatedLeaveTime
+            return report
         }
     }
 

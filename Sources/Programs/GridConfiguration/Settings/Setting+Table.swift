@@ -66,9 +66,14 @@ extension Setting {
             "io_threads", \.network.threadCount, .count(in: 0...64),
             "Number of I/O threads; 0 means one per CPU core, limited by the cgroup's CPU quota and to 64."),
         Setting(
-            "leave_timeout", \.node.leaveTimeout, .duration(in: .zero ... .seconds(3_600)),
-            "Time limit for a graceful shutdown, handoff included; entries that were not handed off and have no "
-                + "other replica are lost."),
+            "leave_timeout", \.node.leaveTimeout, .automaticDuration(in: .zero ... .seconds(3_600)),
+            "Time limit for a graceful shutdown, handoff included, or auto to go on while the handoff makes progress; "
+                + "entries that were not handed off and have no other replica are lost."
+        ),
+        Setting(
+            "max_leave_time", \.node.maximumLeaveTime, .duration(in: .seconds(1) ... .seconds(86_400)),
+            "Time limit for a graceful shutdown if leave_timeout is auto; keep it below the time after which the "
+                + "service manager kills the node."),
     ]
 
     private static let membership = [
@@ -114,7 +119,7 @@ extension Setting {
             "hand_over_mb_per_sec", \.replication.handOverMebibytesPerSecond,
             .mebibytesPerSecond(in: 1...65_536),
             "Handoff rate limit per I/O thread, for slots and hints sent and for slots pulled from all "
-                + "peers combined."),
+                + "peers combined; it also allows only one entry for every 600 bytes."),
         Setting(
             "read_repair_rate_limit_per_sec", \.member.dataPlane.readRepairsPerSecond,
             .count(in: 0...1_000_000),

@@ -111,6 +111,13 @@ extension SettingKind where Value == Duration? {
     static func optionalDuration(in range: ClosedRange<Duration>) -> SettingKind {
         SettingKind("DURATION", .optionalDuration(in: range)) { ScalarSpelling.duration($0 ?? .zero) }
     }
+
+    /// A period of time, or `auto`.
+    static func automaticDuration(in range: ClosedRange<Duration>) -> SettingKind {
+        SettingKind("DURATION|auto", .automaticDuration(in: range)) {
+            $0.map(ScalarSpelling.duration) ?? "auto"
+        }
+    }
 }
 
 extension SettingKind where Value == NodeAddress {
@@ -252,6 +259,17 @@ extension ScalarKind where Value == Int {
 }
 
 extension ScalarKind where Value == Duration? {
+    fileprivate static func automaticDuration(in range: ClosedRange<Duration>) -> ScalarKind {
+        let inRange = ScalarKind<Duration>.duration(in: range)
+        return ScalarKind(expected: "'auto' or \(inRange.expected)") { text in
+            if text.lowercased() == "auto" { return .value(nil) }
+            return switch inRange.parse(text) {
+            case .success(let duration): .value(duration)
+            case .failure(let problem): .mismatch(advice: problem.advice)
+            }
+        }
+    }
+
     fileprivate static func optionalDuration(in range: ClosedRange<Duration>) -> ScalarKind {
         let inRange = ScalarKind<Duration>.duration(in: range)
         return ScalarKind(expected: "0 or \(inRange.expected)") { text in

@@ -8,13 +8,15 @@ package enum ControlSignal: Hashable, Sendable, CaseIterable {
     case interrupt
     /// SIGHUP: read the configuration again.
     case hangUp
+    /// SIGUSR2: end in order to be started again.
+    case restart
 
-    /// The number that POSIX gives the signal on every platform.
     package var number: Int32 {
         switch self {
         case .hangUp: 1
         case .interrupt: 2
         case .terminate: 15
+        case .restart: SIGUSR2
         }
     }
 

@@ -1,0 +1,59 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridWire
+import Synchronization
+
+/// The failed processes that an operator has given up for good, so that no tombstone is kept for them; all threads share it.
+///
+/// Such a process may hold values whose deletions are forgotten. So it is given no slots, and nothing that it sends is taken. If it hears
+/// of that, it discards its entries and goes on under a new epoch.
+final class ForgottenMembers: Sendable {
+    typealias Loss = MissingMembers.Loss
+
+    private static let capacity = 1_024
+
+    /// By then the ``Lineage`` keeps the old entries of such a process out.
+    private let memory: Duration
+    private let losses = Locked<[Loss]>([])
+    private let revisions = Atomic<UInt64>(0)
+
+    init(gracePeriod: Duration) { memory = gracePeriod }
+
+    /// Grows with every addition.
+    var revision: UInt64 { revisions.load(ordering: .acquiring) }
+
+    @inline(__always)
+    func contains(_ member: @autoclosure () -> NodeID?) -> Bool {
+        guard _slowPath(revision != 0), let member = member() else { return false }
+        return losses.withLock { $0.contains { $0.member == member } }
+    }
+
+    /// Adds what is neither known nor outdated at `wall`, and returns that.
+    func add(_ heard: [Loss], at wall: WallTime) -> [Loss] {
+        losses.withLock { losses in
+            let news = heard.filter { loss in
+                wall < loss.at + memory && !losses.contains { $0.member == loss.member }
+            }
+            losses = Array((losses.filter { wall < $0.at + memory } + news).suffix(Self.capacity))
+            if !news.isEmpty { revisions.add(1, ordering: .releasing) }
+            return news
+        }
+    }
+
+    func write(into writer: inout WireWriter) { writer.write(losses.withLock { $0 }) }
+
+    static func read(from reader: inout WireReader) throws(WireError) -> [Loss] {
+        try reader.readLosses(maximumCount: capacity)
+    }
+}
+
+/// What has become of an operator's wish to forget a member.
+package enum Forgetting: Hashable, Sendable {
+    case done
+    /// No member of that name has failed, as far as this node knows.
+    case unknown
+    case isLive
+    /// A live member of an older release would go on waiting for it, and take it back.
+    case unsupported
+}

@@ -1,0 +1,71 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import Testing
+
+@testable import GridNode
+
+@Suite("Forgetting a member")
+struct ForgettingTests {
+    private func forget(_ number: Int, in cluster: NodeCluster) -> Forgetting {
+        cluster.wire.run(0) { $0.forget(memberNamed: identity(number).node.name, at: $1, into: &$2) }
+    }
+
+    /// Three members, of which the last holds an entry and has been cut off for long enough to be declared dead.
+    private func divided(capabilities: Capabilities = .current) throws -> NodeCluster {
+        let cluster = NodeCluster(3, capabilities: capabilities)
+        cluster.startAll()
+        let update = EntryUpdate(key: bytes("key"), value: .store(bytes("value")))
+        _ = try cluster.replicas[2].accept(update, at: cluster.wire.moment(of: 2).wall)
+        cluster.wire.stations[2].unreachable = [0, 1]
+        for number in 0...1 { cluster.wire.stations[number].unreachable = [2] }
+        cluster.wire.cut(2)
+        cluster.wire.advance(by: .seconds(30))
+        return cluster
+    }
+
+    @Test("Only a failed member can be forgotten, and only if all others can forget it")
+    func refusals() throws {
+        let (cluster, older) = (try divided(), try divided(capabilities: .current.subtracting(.forgetting)))
+
+        #expect([0, 1, 7].map { forget($0, in: cluster) } == [.isLive, .isLive, .unknown])
+        #expect(forget(2, in: older) == .unsupported)
+    }
+
+    @Test("No member waits for it any more; if it returns, it is empty and a new member")
+    func returning() throws {
+        let cluster = try divided()
+        #expect(cluster.replicas[1].completeness.absentees == [identity(2).node])
+
+        #expect(forget(2, in: cluster) == .done)
+        cluster.wire.advance(by: .seconds(10))
+
+        #expect(
+            [0, 1].allSatisfy {
+                cluster.replicas[$0].completeness.absentees.isEmpty && cluster.members($0).count == 2
+            })
+
+        for station in cluster.wire.stations { station.unreachable = [] }
+        cluster.wire.advance(by: .seconds(60))
+
+        let ids = (0...2).map { cluster.replicas[$0].ownership.table.members.map(\.id) }
+        #expect(cluster.replicas[2].store.isEmpty)
+        #expect(ids[0].count == 3 && ids.allSatisfy { $0 == ids[0] } && !ids[0].contains(identity(2).node))
+    }
+
+    @Test("Nothing is taken that it sends before it knows")
+    func entries() {
+        let cluster = PlaneCluster(2)
+        let wall = cluster.wire.moment(of: 0).wall
+        _ = cluster.replicas[0].forgotten.add([.init(member: identity(1).node, at: wall)], at: wall)
+
+        #expect(cluster.write("value", bytes("key"), .local, at: 1) == applied)
+        cluster.wire.advance(by: .seconds(10))
+
+        #expect(cluster.held(bytes("key"), at: 0) == nil)
+    }
+}
