@@ -155,8 +155,21 @@ extension ProgramDescription {
                 CommandOption("--nodes", "N,...", "Numbers of nodes (default: 3,6,12,24)."),
                 CommandOption("--copies", "N", "Copies of each key (default: 2)."),
                 CommandOption("--keys", "N,...", "Numbers of keys (default: 1000000,10000000)."),
+                CommandOption(
+                    "--peer-shape", "NAME",
+                    "single for one primary, or cluster for a Valkey Cluster of as many processes (default: single)."
+                ),
             ] + comparison(defaultLoads: "set-p16,get-p16"),
             "Make the comparison of 'shapes' for growing numbers of nodes and keys."),
+        CommandDescription(
+            "rebalance",
+            [
+                CommandOption("--keys", "N", "Number of keys (default: 20,000,000)."),
+                CommandOption("--memory", "MIB", "Memory limit of each node (default: 16,384)."),
+            ] + comparison(defaultLoads: "").suffix(4),
+            "Measure a join, a leave and a crash on large nodes, beside a slot migration of Valkey 9. Fails if a client "
+                + "sees an error, a p99 above 5 ms or a wait above 100 ms, or if the join takes more CPU than Valkey."
+        ),
         CommandDescription(
             "sessions", [rounds, only("loads")],
             "Time reads and writes of the clients of one node without the operating system."),

@@ -13,7 +13,7 @@ struct ClientSocket: ~Copyable {
 
     let descriptor: Int32
 
-    init(port: UInt16) throws(CommandProblem) {
+    init(port: UInt16, timeoutInSeconds: Int = timeoutInSeconds) throws(CommandProblem) {
         descriptor = Self.open()
         var address = Self.loopback(port: port)
         // The address outlives the call, and is as long as it says.
@@ -27,7 +27,7 @@ struct ClientSocket: ~Copyable {
         // Without it small requests may wait for each other; the value outlives the call.
         unsafe setsockopt(
             descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, &isOn, socklen_t(MemoryLayout<Int32>.size))
-        var timeout = timeval(tv_sec: Self.timeoutInSeconds, tv_usec: 0)
+        var timeout = timeval(tv_sec: timeoutInSeconds, tv_usec: 0)
         for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
             // The value outlives the call.
             unsafe setsockopt(descriptor, SOL_SOCKET, option, &timeout, socklen_t(MemoryLayout<timeval>.size))

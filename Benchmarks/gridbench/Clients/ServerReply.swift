@@ -8,10 +8,12 @@ enum ServerReply {
 
     private static let maximumByteCount = 16 << 20
     private static let maximumDepth = 8
+    /// A server may stand still for long while it drops slots.
+    private static let timeoutInSeconds = 120
 
     /// Asks on a connection of its own, and throws an error reply.
     init(to command: [String], at port: UInt16) throws(CommandProblem) {
-        let socket = try ClientSocket(port: port)
+        let socket = try ClientSocket(port: port, timeoutInSeconds: Self.timeoutInSeconds)
         try socket.send(RequestForm.command(command))
         var (bytes, buffer) = ([UInt8](), [UInt8](repeating: 0, count: 1 << 20))
         while bytes.count < Self.maximumByteCount {
@@ -26,6 +28,8 @@ enum ServerReply {
     }
 
     var integer: Int? { if case .integer(let number) = self { number } else { nil } }
+
+    var text: String? { if case .text(let text) = self { text } else { nil } }
 
     var elements: [ServerReply] { if case .array(let elements) = self { elements } else { [] } }
 
@@ -48,6 +52,7 @@ enum ServerReply {
         let line = String(decoding: bytes[..<end].dropLast(), as: UTF8.self)
         bytes = bytes[(end + 1)...]
         switch (line.first, Int(line.dropFirst())) {
+        case ("+", _): return .text(String(line.dropFirst()))
         case (":", let number?): return .integer(number)
         case ("$", let count?) where (0..<maximumByteCount).contains(count):
             guard bytes.count >= count + 2 else { return nil }

@@ -76,6 +76,18 @@ final class ServerUnderTest {
         process.waitUntilExit()
     }
 
+    /// Sends a signal, and returns when the process has ended; the result is its ``processorTime`` shortly before.
+    func stop(by signal: Int32) -> Duration {
+        var time = processorTime
+        kill(process.processIdentifier, signal)
+        for _ in 0..<72_000 where process.isRunning {
+            time = max(time, processorTime)
+            Thread.sleep(forTimeInterval: 0.05)
+        }
+        end()
+        return time
+    }
+
     var isRunning: Bool { process.isRunning }
 
     /// How long all its threads have kept processors busy, on its own account and in the system for it.

@@ -6,13 +6,20 @@ struct Comparison {
     let shape: ClusterShape
     let keyCount: Int
     let options: ComparisonOptions
+    /// Whether the peer is a Valkey Cluster of as many processes.
+    let isPeerClustered: Bool
 
     /// Starts the servers, prints their table and ends them.
     func run() throws(CommandProblem) {
-        let peer = try ServerGroup(peerWithCopies: shape.copyCount, path: options.peerPath)
+        let peer =
+            try isPeerClustered
+            ? ServerGroup(
+                peerCluster: shape, primaryCount: shape.nodeCount / shape.copyCount, path: options.peerPath)
+            : ServerGroup(peerWithCopies: shape.copyCount, path: options.peerPath)
         let nodes = try ServerGroup(nodes: shape, path: options.nodePath, threadCount: options.threadCount)
         let (peerRouting, slotRouting) = (
-            Routing(port: peer.entryPort), try Routing(slotsFrom: nodes.entryPort)
+            try isPeerClustered ? Routing(slotsFrom: peer.entryPort) : Routing(port: peer.entryPort),
+            try Routing(slotsFrom: nodes.entryPort)
         )
         guard slotRouting.ports.count == shape.nodeCount else {
             throw CommandProblem(

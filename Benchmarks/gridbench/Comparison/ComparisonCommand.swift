@@ -9,6 +9,7 @@ struct ComparisonCommand {
     private let shapes: [ClusterShape]
     private let keyCounts: [Int]
     private let options: ComparisonOptions
+    private var isPeerClustered = false
 
     /// The named shapes under all loads.
     init(shapes arguments: ParsedCommand) throws(CommandProblem) {
@@ -27,6 +28,8 @@ struct ComparisonCommand {
         }
         shapes = nodeCounts.map { ClusterShape(nodeCount: $0, copyCount: copyCount) }
         keyCounts = try arguments.numbers("--keys", in: Self.keyCounts) ?? [1_000_000, 10_000_000]
+        isPeerClustered =
+            try arguments.choices("--peer-shape", among: ["single", "cluster"], named: \.self) == ["cluster"]
         let loads = ComparedLoad.all.filter { ["set-p16", "get-p16"].contains($0.name) }
         options = try ComparisonOptions(arguments, defaultLoads: loads)
     }
@@ -38,7 +41,9 @@ struct ComparisonCommand {
         for keyCount in keyCounts {
             for shape in shapes {
                 print()
-                try Comparison(shape: shape, keyCount: keyCount, options: options).run()
+                try Comparison(
+                    shape: shape, keyCount: keyCount, options: options, isPeerClustered: isPeerClustered
+                ).run()
             }
         }
     }

@@ -1,0 +1,116 @@
+import Foundation
+import GridCommandLine
+import GridCommands
+import GridIdentity
+
+/// Measures what a join, a leave and a crash cost on large nodes, and what a client notices; Valkey moves as many entries as the join.
+struct RebalanceCommand {
+    private struct Phase {
+        let name: String
+        let seconds: Double
+        let processorSeconds: Double
+        let seen: PacedClient.Observations
+
+        var latencies: Latencies { Latencies(seen.latencies.isEmpty ? [.zero] : seen.latencies) }
+    }
+
+    private static let shape = ClusterShape(nodeCount: 3, copyCount: 2)
+    /// Former owners begin their cleanup 11 s after the last handoff; it belongs to the cost of a join.
+    private static let cleanupSeconds = 30.0
+    private static let limits = (p99InMicroseconds: 5_000.0, longestInMicroseconds: 100_000.0)
+
+    private let keyCount: Int
+    private let memoryInMebibytes: Int
+    private let options: ComparisonOptions
+
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        keyCount = try arguments.number("--keys", in: 100_000...1_000_000_000) ?? 20_000_000
+        memoryInMebibytes = try arguments.number("--memory", in: 64...1_000_000) ?? 16_384
+        options = try ComparisonOptions(arguments, defaultLoads: [])
+    }
+
+    func run() throws(CommandProblem) {
+        print("\(keyCount) keys with values of \(options.valueByteCount) bytes, 2 copies, 3 or 4 nodes")
+        print(Table.line("step", "seconds", "CPU seconds", "p99 ms", "longest ms", "errors"))
+        let (phases, movedCount) = try measureNodes()
+        let peer = try measurePeer(moving: movedCount)
+        print("the join has moved \(movedCount) entries")
+        var problems = phases.compactMap { phase -> String? in
+            if let error = phase.seen.errors.first { return "\(phase.name): \(error)" }
+            let latencies = phase.latencies
+            let isSlow =
+                latencies.microseconds(atPercentile: 99) > Self.limits.p99InMicroseconds
+                || latencies.microseconds(atPercentile: 100) > Self.limits.longestInMicroseconds
+            return isSlow ? "\(phase.name): p99 exceeds 5 ms, or a request 100 ms" : nil
+        }
+        if phases[0].processorSeconds + phases[1].processorSeconds > peer.processorSeconds {
+            problems.append("the join and its cleanup take more CPU than the peer")
+        }
+        guard problems.isEmpty else { throw CommandProblem(message: problems.joined(separator: "; ")) }
+    }
+
+    private func measureNodes() throws(CommandProblem) -> (phases: [Phase], movedCount: Int) {
+        var group = try ServerGroup(
+            nodes: Self.shape, path: options.nodePath, threadCount: options.threadCount,
+            arguments: ["--storage-max-memory-mb", "\(memoryInMebibytes)"])
+        try fill(keyCount, through: Routing(slotsFrom: group.entryPort))
+        let client = PacedClient(port: group.entryPort, prefix: "paced:")
+        defer { client.stop() }
+        var phases = [
+            try measure("join", &group, client) { (group) throws(CommandProblem) in try group.addNode() }
+        ]
+        let movedCount = try group.keyCounts().last ?? 0
+        phases.append(
+            try measure("cleanup", &group, client) { _ in Thread.sleep(forTimeInterval: Self.cleanupSeconds) }
+        )
+        for (name, signal) in [("leave", SIGTERM), ("crash", SIGKILL)] {
+            phases.append(
+                try measure(name, &group, client) { (group) throws(CommandProblem) in
+                    try group.removeNode(by: signal)
+                })
+        }
+        return (phases, movedCount)
+    }
+
+    /// One primary of a Valkey Cluster gives all slots but one to another.
+    private func measurePeer(moving count: Int) throws(CommandProblem) -> Phase {
+        var group = try ServerGroup(
+            peerCluster: ClusterShape(nodeCount: 2, copyCount: 1), primaryCount: 1, path: options.peerPath)
+        try fill(count, through: Routing(port: group.entryPort))
+        // The slot of this tag is 0.
+        let client = PacedClient(port: group.entryPort, prefix: "{06S}")
+        defer { client.stop() }
+        return try measure(group.program(), &group, client) { (group) throws(CommandProblem) in
+            try group.migrateSlots(1..<KeySlot.count)
+        }
+    }
+
+    private func fill(_ count: Int, through routing: Routing) throws(CommandProblem) {
+        try ClientLoad(
+            clientCount: 1, routing: routing,
+            form: RequestForm(.redis, valueByteCount: options.valueByteCount),
+            ClientWorkload(keyCount: count, seed: 1)
+        ).fill()
+    }
+
+    private func measure(
+        _ name: String, _ group: inout ServerGroup, _ client: PacedClient,
+        _ action: (inout ServerGroup) throws(CommandProblem) -> Void
+    ) throws(CommandProblem) -> Phase {
+        _ = client.takeObservations()
+        let (start, processorTime) = (ContinuousClock.now, group.processorTime)
+        try action(&group)
+        let phase = Phase(
+            name: name, seconds: (ContinuousClock.now - start).inSeconds,
+            processorSeconds: (group.processorTime - processorTime).inSeconds, seen: client.takeObservations()
+        )
+        let milliseconds = [99, 100].map {
+            (phase.latencies.microseconds(atPercentile: $0) / 1_000).rounded(to: 1)
+        }
+        print(
+            Table.line(
+                name, phase.seconds.rounded(to: 1), phase.processorSeconds.rounded(to: 1), milliseconds[0],
+                milliseconds[1], "\(phase.seen.errors.count)"))
+        return phase
+    }
+}
