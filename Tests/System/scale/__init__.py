@@ -1,0 +1,1 @@
+"""Checks at sizes and durations that the other suites do not reach."""
