@@ -17,7 +17,9 @@ struct RebalanceCommand {
     private static let shape = ClusterShape(nodeCount: 3, copyCount: 2)
     /// Former owners begin their cleanup 11 s after the last handoff; it belongs to the cost of a join.
     private static let cleanupSeconds = 30.0
-    private static let limits = (p99InMicroseconds: 5_000.0, longestInMicroseconds: 100_000.0)
+    private static let limits = (p99InMilliseconds: 5.0, longestInMilliseconds: 100.0)
+    /// A write that is in flight to a crashed primary is repeated only when its deadline has passed.
+    private static let failoverInMilliseconds = 350.0
 
     private let keyCount: Int
     private let memoryInMebibytes: Int
@@ -37,11 +39,13 @@ struct RebalanceCommand {
         print("the join has moved \(movedCount) entries")
         var problems = phases.compactMap { phase -> String? in
             if let error = phase.seen.errors.first { return "\(phase.name): \(error)" }
-            let latencies = phase.latencies
+            let p99 = Self.limits.p99InMilliseconds
+            let longest =
+                Self.limits.longestInMilliseconds + (phase.name == "crash" ? Self.failoverInMilliseconds : 0)
             let isSlow =
-                latencies.microseconds(atPercentile: 99) > Self.limits.p99InMicroseconds
-                || latencies.microseconds(atPercentile: 100) > Self.limits.longestInMicroseconds
-            return isSlow ? "\(phase.name): p99 exceeds 5 ms, or a request 100 ms" : nil
+                phase.latencies.microseconds(atPercentile: 99) > p99 * 1_000
+                || phase.latencies.microseconds(atPercentile: 100) > longest * 1_000
+            return isSlow ? "\(phase.name): p99 exceeds \(p99) ms, or a request \(longest) ms" : nil
         }
         if phases[0].processorSeconds + phases[1].processorSeconds > peer.processorSeconds {
             problems.append("the join and its cleanup take more CPU than the peer")
