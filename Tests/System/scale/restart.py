@@ -11,8 +11,8 @@ from Tests.System.rig.node import Node
 KEY_COUNT, VALUE = 200_000, b"x" * 100
 KEYS = [f"key:{number}" for number in range(KEY_COUNT)]
 ABSENCE_SECONDS = 5
-# A placement without one member also moves a few slots between the others.
-MAXIMUM_GROWTH = 1.05
+# With a handoff it is 1.33.
+MAXIMUM_GROWTH = 1.02
 
 
 def stop(cluster: Cluster, *nodes: Node) -> None:
@@ -23,9 +23,9 @@ def stop(cluster: Cluster, *nodes: Node) -> None:
         node.finish_leave()
 
 
-def missing_keys(cluster: Cluster, when: str) -> list[str]:
+def missing_keys(cluster: Cluster, when: str, keys: list[str] = KEYS) -> list[str]:
     with closing(cluster.nodes[0].resp()) as client:
-        count = KEY_COUNT - client.pipeline(("GET", key) for key in KEYS).count(VALUE)
+        count = len(keys) - client.pipeline(("GET", key) for key in keys).count(VALUE)
     return [f"{count} keys are missing {when}"] if count else []
 
 
@@ -39,7 +39,8 @@ def restart_one(cluster: Cluster, options: argparse.Namespace) -> list[str]:
     stop(cluster, node)
     time.sleep(ABSENCE_SECONDS)
     peak = held()
-    findings = missing_keys(cluster, "while a node restarts")
+    # A sample, because an interim owner keeps what is read through it.
+    findings = missing_keys(cluster, "while a node restarts", KEYS[::50])
     cluster.join(node.name, options.binaries)
     cluster.settle()
     peak = max(peak, held())
