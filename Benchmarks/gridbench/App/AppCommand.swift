@@ -127,7 +127,7 @@ struct AppCommand {
 
     /// A blocking client on one connection, which decodes each reply.
     private func measurePeer() async throws {
-        let group = try ServerGroup(peerWithCopies: 1, path: peerPath ?? ComparisonOptions.findPeer())
+        let group = try ServerGroup(peerWithCopies: 1, path: peerPath ?? ServerOptions.findPeer())
         let connection = try Connection(port: group.entryPort)
         var buffer = [UInt8](repeating: 0, count: 1_024)
         for id in 0..<Self.keyCount {

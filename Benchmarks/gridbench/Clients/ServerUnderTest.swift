@@ -10,24 +10,29 @@ enum ServerKind: String, CaseIterable {
 
     var dialect: ClientDialect { self == .memcached ? .memcached : .redis }
 
+    static let defaultMemoryInMebibytes = 16_384
+
     /// What makes it keep everything in memory, write nothing to disk, and serve as many clients as are wanted.
     ///
     /// Connections are served by `threadCount` threads, but those of `redis-server` by one.
-    func arguments(port: UInt16, threadCount: Int, nodeName: String = "bench") -> [String] {
+    func arguments(
+        port: UInt16, threadCount: Int, nodeName: String = "bench",
+        memoryInMebibytes: Int = defaultMemoryInMebibytes
+    ) -> [String] {
         switch self {
         case .gridcached:
             [
                 "--local-node-id", nodeName, "--local-address", "127.0.0.1:0", "--http-bind-addr", "off",
                 "--resp-bind-addr",
                 "127.0.0.1:\(port)", "--io-threads", "\(threadCount)", "--resp-max-clients", "20000",
-                "--storage-max-memory-mb", "16384",
+                "--storage-max-memory-mb", "\(memoryInMebibytes)",
             ]
         case .redis:
             ["--bind", "127.0.0.1", "--port", "\(port)", "--save", "", "--maxclients", "20000"]
         case .memcached:
             [
                 "-l", "127.0.0.1", "-p", "\(port)", "-U", "0", "-t", "\(threadCount)", "-c", "20000", "-u",
-                "nobody", "-m", "16384",
+                "nobody", "-m", "\(memoryInMebibytes)",
             ]
         }
     }

@@ -14,9 +14,11 @@ struct Comparison {
         let peer =
             try isPeerClustered
             ? ServerGroup(
-                peerCluster: shape, primaryCount: shape.nodeCount / shape.copyCount, path: options.peerPath)
-            : ServerGroup(peerWithCopies: shape.copyCount, path: options.peerPath)
-        let nodes = try ServerGroup(nodes: shape, path: options.nodePath, threadCount: options.threadCount)
+                peerCluster: shape, primaryCount: shape.nodeCount / shape.copyCount,
+                path: options.servers.peerPath)
+            : ServerGroup(peerWithCopies: shape.copyCount, path: options.servers.peerPath)
+        let nodes = try ServerGroup(
+            nodes: shape, path: options.servers.nodePath, threadCount: options.servers.threadCount)
         let (peerRouting, slotRouting) = (
             try isPeerClustered ? Routing(slotsFrom: peer.entryPort) : Routing(port: peer.entryPort),
             try Routing(slotsFrom: nodes.entryPort)
@@ -43,7 +45,7 @@ struct Comparison {
     private func clients(_ routing: Routing, seed: UInt64 = 1) throws(CommandProblem) -> ClientLoad {
         try ClientLoad(
             clientCount: Contender.clientCount, routing: routing,
-            form: RequestForm(.redis, valueByteCount: options.valueByteCount),
+            form: RequestForm(.redis, valueByteCount: options.servers.valueByteCount),
             ClientWorkload(keyCount: keyCount, seed: seed))
     }
 

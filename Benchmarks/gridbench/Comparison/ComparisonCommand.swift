@@ -36,7 +36,7 @@ struct ComparisonCommand {
 
     func run() throws(CommandProblem) {
         print(
-            "\(Contender.clientCount) connections, values of \(options.valueByteCount) bytes; CPU of all servers per request "
+            "\(Contender.clientCount) connections, values of \(options.servers.valueByteCount) bytes; CPU of all servers per request "
                 + "at full speed; latency at \(options.offeredRate) requests/s")
         for keyCount in keyCounts {
             for shape in shapes {

@@ -15,18 +15,21 @@ struct ServerGroup {
     /// The first is the one that a plain client knows.
     private var servers: [ServerUnderTest] = []
     private let copyCount: Int
-    private var node: (path: String, threadCount: Int, arguments: [String]) = ("", 0, [])
+    private var node: (path: String, threadCount: Int, memoryInMebibytes: Int) = ("", 0, 0)
     private var startedCount = 0
     private var folder: TemporaryFolder?
     /// That of the nodes that have ended.
     private var pastProcessorTime = Duration.zero
 
     /// Starts a cluster of `gridcached`, and returns when all nodes agree on it and have their slots.
-    init(nodes shape: ClusterShape, path: String, threadCount: Int, arguments: [String] = [])
+    init(
+        nodes shape: ClusterShape, path: String, threadCount: Int,
+        memoryInMebibytes: Int = ServerKind.defaultMemoryInMebibytes
+    )
         throws(CommandProblem)
     {
         copyCount = shape.copyCount
-        node = (path, threadCount, arguments)
+        node = (path, threadCount, memoryInMebibytes)
         for _ in 0..<shape.nodeCount { try startNode() }
         try waitForNodes()
     }
@@ -51,8 +54,10 @@ struct ServerGroup {
         let (node, name) = (node, "node-\(startedCount)")
         servers.append(
             try ServerUnderTest(.gridcached, path: node.path) { port in
-                ServerKind.gridcached.arguments(port: port, threadCount: node.threadCount, nodeName: name)
-                    + membership + node.arguments
+                ServerKind.gridcached.arguments(
+                    port: port, threadCount: node.threadCount, nodeName: name,
+                    memoryInMebibytes: node.memoryInMebibytes)
+                    + membership
             })
         startedCount += 1
     }
