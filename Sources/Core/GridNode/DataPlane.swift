@@ -567,6 +567,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case DataKind.changes: try changes.serve(message, &reader, over: &rpc, at: now)
         case DataKind.drain: barrier.serve(message, over: &rpc, at: now)
         case DataKind.postponement:
+            // A leave that waited would seem to make no progress.
+            guard !replica.isLeaving else { return }
             rpc.outbox(behind: link, in: replica.ownership)?.postponeLaterHandOvers(
                 until: now.instant + Handoff.postponement)
         case DataKind.nudge: replica.changeLog.nudge()

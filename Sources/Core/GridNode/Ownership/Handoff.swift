@@ -17,7 +17,7 @@ struct Handoff: Sendable {
         case listening(againAt: Instant)
     }
 
-    /// How long a slot is not sent between zones, after a placement or after its new owner has said that its own zone is sending.
+    /// How long a slot is not sent a second time, after a placement or after its new owner has said that another member is sending.
     static let postponement = Duration.seconds(3)
     /// How long the slots of a member that restarts are not sent to those who stand in for it; less than ``longestSettlingTime``.
     static let restartTime = Duration.seconds(30)
@@ -109,7 +109,7 @@ struct Handoff: Sendable {
                 rebalance.missedSince, rebalance.slotsWithVeto(synced, under: old, replica)
             )
             effects.wokenOutboxes += change.enqueueHandOvers(
-                ownedRecently: ownedRecently, strays: strays, omitted: omitted,
+                ownedRecently: ownedRecently, strays: strays, omitted: omitted, isLarge: isLarge,
                 postponedUntil: now.instant + Self.postponement,
                 returnDueAt: restart == .ofPeer ? now.instant + Self.restartTime : nil
             ) {
@@ -269,6 +269,13 @@ struct Handoff: Sendable {
         case .idle: .distantFuture
         case .settling(let end), .listening(let end): end
         }
+    }
+
+    /// Whether it would take more than a second to send all that this node holds.
+    private var isLarge: Bool {
+        let (statistics, plane) = (replica.store.statistics, configuration.dataPlane)
+        return statistics.arenaByteCount > plane.handOverBytesPerSecond
+            || statistics.liveEntryCount > plane.handOverEntriesPerSecond
     }
 
     private var isSynced: Bool { replica.slots.settledCount == replica.slots.ownedCount }

@@ -54,7 +54,8 @@ struct OwnershipChange {
     /// Tells the outboxes what their members need from this node, and returns those to be woken.
     ///
     /// The first of the former owners who is still there hands a slot over, one in the new owner's zone if there is any. The others look
-    /// afterwards whether they have more; from another zone they wait until `postponedUntil`, and longer if the new owner says so.
+    /// afterwards whether they have more; from another zone, or if the node `isLarge`, they wait until `postponedUntil`, and longer
+    /// if the new owner says so.
     /// A node that leaves may run out of time. So it begins with the slots of which no owner stays.
     /// No member is sent the rest of a slot that it has lost meanwhile.
     ///
@@ -64,7 +65,7 @@ struct OwnershipChange {
     /// `willSend` is first told of each outbox, and of the slots that are new to its member.
     func enqueueHandOvers(
         ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet(), omitted: SlotSet = SlotSet(),
-        postponedUntil: Instant = .zero, returnDueAt: Instant? = nil,
+        isLarge: Bool = false, postponedUntil: Instant = .zero, returnDueAt: Instant? = nil,
         willSend: (Outbox, SlotSet) -> Void = { _, _ in }
     ) -> [Outbox] {
         let isLeaving = new.ordering !== new.table
@@ -73,7 +74,7 @@ struct OwnershipChange {
             outbox.limitPostponement(to: postponedUntil)
         }
         let none = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
-        var (first, later, isPostponed) = (none, none, none.map { _ in false })
+        var (first, later, isPostponed) = (none, none, none.map { _ in isLarge && !isLeaving })
         for slot in old.localSlots.union(ownedRecently).union(strays).subtracting(omitted).sorted {
             let formerOwners = old.table.owners(of: slot)
             let isFirst =

@@ -75,11 +75,17 @@ struct ReplicaTally: Sendable {
     private static func mostLacking(
         _ short: [UInt16], _ behind: [(member: UInt16, slots: SlotSet)], in table: PlacementTable
     ) -> Int {
-        behind.reduce(SlotSet()) { $0.union($1.slots) }.sorted.reduce(0) { most, slot in
-            let count = table.owners(of: slot).count { owner in
-                short.contains(owner) || behind.contains { $0.member == owner && $0.slots.contains(slot) }
+        guard !behind.isEmpty else { return 0 }
+        let waiting = behind.reduce(SlotSet()) { $0.union($1.slots) }
+        // At each index, the slots with more than so many such owners.
+        var levels: [SlotSet] = []
+        for (member, slots) in short.map({ ($0, waiting) }) + behind {
+            var rising = slots.intersection(table.slots(ownedBy: member))
+            for index in levels.indices {
+                (levels[index], rising) = (levels[index].union(rising), levels[index].intersection(rising))
             }
-            return max(most, count)
+            if !rising.isEmpty { levels.append(rising) }
         }
+        return levels.count
     }
 }

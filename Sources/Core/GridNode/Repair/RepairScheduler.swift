@@ -64,6 +64,8 @@ struct RepairScheduler: Sendable {
     /// What a check found that is to be repeated, and when.
     private var firstLook: (differing: SlotSet, at: Moment)?
     private var patience = BatchPatience()
+    /// The store keeps its digests once it has them, and to ask it takes the lock of every shard.
+    private var hasDigests = false
 
     init(for outbox: Outbox, replica: Replica, configuration: DataPlaneConfiguration) {
         self.outbox = outbox
@@ -78,7 +80,8 @@ struct RepairScheduler: Sendable {
     /// Asks what is to be asked next, unless a question is open; returns after how long to try again if that is not possible now.
     mutating func advance(over rpc: inout PeerRPC, at now: Moment) -> Duration? {
         guard !isUnderWay, outbox.needsComparison else { return nil }
-        guard replica.store.prepareDigests(at: now.wall) else { return configuration.batchWindow }
+        hasDigests = hasDigests || replica.store.prepareDigests(at: now.wall)
+        guard hasDigests else { return configuration.batchWindow }
         guard comparison.doubted.isEmpty else {
             let requests = comparison.doubted.map {
                 EntryRequest(slot: $0.slot, selection: $0.difference.doubtful, range: $0.range)
@@ -318,6 +321,7 @@ struct RepairScheduler: Sendable {
             var slots = asked
             let outcomes = slots.receive(
                 answers, ownEvictedStamp: replica.store.evictedStamp(in:),
+                leastOwnCount: KeyCensus(of: replica.store).entryCount(in:),
                 ownVersions: { replica.store.keyVersions(of: $0, asOf: cutoff, limit: limit) },
                 sendsOlder: { Self.sendsOlder(in: $0, from: replica) })
             return .outcomes(outcomes, rest: slots, outbox)

@@ -14,8 +14,7 @@ struct ReplicationReceiver: ~Copyable {
     /// The pace at which this plane calls for slots.
     private var pulledBytes: RateLimit
     private var awaited = AwaitedReferences()
-    /// When other zones may be told again that their handoffs can wait.
-    private var nextPostponementAt = Instant.zero
+    private var postponement = HandoffPostponement()
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
         self.replica = replica
@@ -156,7 +155,9 @@ struct ReplicationReceiver: ~Copyable {
             for veto in remarks.vetoes { adopt(veto, sentAt: message.header.clock) }
             replica.slots.receivedWhole(slots, at: now.instant)
         }
-        if remarks.slotByteCount > 0 { postponeOtherZones(after: message.link, over: &rpc, at: now) }
+        if remarks.slotByteCount > 0 {
+            postponement.noteSlots(on: message.link, at: replica, over: &rpc, now: now)
+        }
         let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause, missing: missing)
         guard references.isEmpty || receipt.isForNow else {
             let batch = AwaitedReferences.Batch(
@@ -176,21 +177,6 @@ struct ReplicationReceiver: ~Copyable {
         max(
             pulledBytes.pause(afterSpending: byteCount, at: now) ?? .zero,
             replica.entryPace.pause(afterPulling: entryCount, at: now) ?? .zero)
-    }
-
-    /// Slots have come on a connection; while they come from this node's zone, the others need not send the same.
-    private mutating func postponeOtherZones(after link: LinkID, over rpc: inout PeerRPC, at now: Moment) {
-        guard nextPostponementAt <= now.instant, rpc.zone(at: rpc.links.address(of: link))?.isLocal == true,
-            replica.slots.settledCount < replica.slots.ownedCount
-        else { return }
-        nextPostponementAt = now.instant + Handoff.postponement / 6
-        let ownership = replica.ownership
-        for member in ownership.hosts
-        where !ownership.proximity.zone(of: member).isLocal
-            && rpc.member(member, of: ownership, supports: .zones)
-        {
-            rpc.tell(ownership.addresses[Int(member)], kind: DataKind.postponement, at: now) { _ in }
-        }
     }
 
     /// From now on this node refuses what the sender would have made it discard, whoever offers it.

@@ -102,7 +102,7 @@ package enum DataKind {
     package static let recallAnswer: UInt8 = 81
     /// Another message, compressed for its way to another zone.
     package static let compressed: UInt8 = 82
-    /// The sender is receiving slots from its own zone, so the same slots from other zones can wait; nobody answers.
+    /// The sender is receiving slots from another member, so a second handoff of them can wait; nobody answers.
     package static let postponement: UInt8 = 84
     /// A message to a shard channel; nobody answers.
     package static let publishToShard: UInt8 = 86

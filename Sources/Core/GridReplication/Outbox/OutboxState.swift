@@ -46,7 +46,7 @@ struct OutboxState: Sendable {
     /// No entry that is carried expires earlier.
     private var firstExpiry = WallTime.maximum
     var slots = RepairQueue()
-    /// Until when later handoffs wait, because the owner gets those slots from its own zone, or stands in for a member that restarts.
+    /// Until when later handoffs wait, because the owner gets those slots from another member, or stands in for a member that restarts.
     var laterHandOversAt: Instant?
     var missed = MissedChanges()
     /// What comparisons found that the owner lacks, or what it asked for.
@@ -222,12 +222,13 @@ struct OutboxState: Sendable {
     mutating func missingSlots(includingHandOvers: Bool) -> SlotSet {
         guard includingHandOvers || !overflowed.isEmpty else { return SlotSet() }
         var (unfinished, handOvers) = (slots.unfinished, slots.handOvers)
-        var sending = Array(deliveries.elements)
-        for case .slot(let delivery, _, _) in flights.flatMap(\.items) { sending.append(delivery) }
-        if case .slot(let delivery, _, _) = scan { sending.append(delivery) }
-        for delivery in sending {
-            unfinished.insert(delivery.slot)
-            if delivery.isHandOver { handOvers.insert(delivery.slot) }
+        func note(_ slot: KeySlot, isHandOver: Bool) {
+            unfinished.insert(slot)
+            if isHandOver { handOvers.insert(slot) }
+        }
+        deliveries.forEachSlot(note)
+        for case .slot(let delivery, _, _)? in flights.flatMap(\.items) + [scan] {
+            note(delivery.slot, isHandOver: delivery.isHandOver)
         }
         overflowed = overflowed.intersection(unfinished)
         return includingHandOvers ? overflowed.union(handOvers) : overflowed

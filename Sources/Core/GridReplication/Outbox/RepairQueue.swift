@@ -162,7 +162,10 @@ struct Deliveries: Sendable {
 
     var count: Int { waiting.count - first }
 
-    var elements: ArraySlice<SlotDelivery> { waiting[first...] }
+    /// Copies no delivery, since thousands wait during a handoff.
+    func forEachSlot(_ body: (KeySlot, _ isHandOver: Bool) -> Void) {
+        for index in first..<waiting.count { body(waiting[index].slot, waiting[index].isHandOver) }
+    }
 
     mutating func append(_ delivery: SlotDelivery) {
         waiting.append(delivery)

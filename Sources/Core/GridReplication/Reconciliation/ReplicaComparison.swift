@@ -109,7 +109,7 @@ package struct ReplicaComparison: Sendable {
     /// which slots the other owner also gets the versions that are older than its own.
     package mutating func receive(
         _ answers: [SlotAnswer], ownEvictedStamp: (KeySlot) -> UInt64,
-        ownVersions: (KeySlot) -> [KeyVersion]?,
+        leastOwnCount: (KeySlot) -> Int = { _ in 0 }, ownVersions: (KeySlot) -> [KeyVersion]?,
         sendsOlder: (KeySlot) -> Bool = { _ in false }
     ) -> [Outcome] {
         var answered: [SlotComparison] = []
@@ -120,6 +120,7 @@ package struct ReplicaComparison: Sendable {
             var comparison = comparison
             let slot = comparison.slot
             comparison.sendsOlder = sendsOlder(slot)
+            if comparison.isHandOver { comparison.leastOwnCount = leastOwnCount(slot) }
             let difference =
                 answers.count == answered.count
                 ? comparison.receive(

@@ -48,6 +48,8 @@ package struct SlotComparison: Sendable {
     private static let maximumSymbolCount = 8_192
     /// From so many entries on, listing the slot for another round costs more than symbols that turn out to be too many.
     private static let largeVersionCount = 16_384
+    /// A slot is handed off without a listing if it has so many entries for each that the new owner has already.
+    private static let listingRatio = 64
 
     package let slot: KeySlot
     /// Whether the other one has become an owner and is to get all of the slot.
@@ -56,6 +58,8 @@ package struct SlotComparison: Sendable {
     private let greatestEvictedStamp: UInt64
     /// Whether versions are sent of which the other one holds a newer one, because collections merge with what is older.
     var sendsOlder = false
+    /// This node holds at least so many entries of the slot.
+    var leastOwnCount = 0
     private var stage: Stage
     private var askedSymbolCount = 0
     /// What this node holds, once it had to be listed.
@@ -117,7 +121,9 @@ package struct SlotComparison: Sendable {
         case .tooMany, .keys, .page:
             return .unknown
         case .versions(let versions, let stamp):
-            if versions.isEmpty, isHandOver, min(stamp, greatestEvictedStamp) == 0 {
+            // Only a listing tells which of them an eviction here makes doubtful.
+            let areFew = ownEvictedStamp == 0 && versions.count * Self.listingRatio <= leastOwnCount
+            if versions.isEmpty || areFew, isHandOver, min(stamp, greatestEvictedStamp) == 0 {
                 return SlotDifference(toSend: .everything)
             }
             guard let own = own ?? ownVersions() else { return .unknown }

@@ -14,6 +14,11 @@ package struct KeyCensus {
         return count == 0 ? 0 : min(count, store.usage(of: space).entryCount)
     }
 
+    /// How many values of key space 0 are in a slot.
+    package func entryCount(in slot: KeySlot) -> Int {
+        store.shard(of: slot).withLock { $0.table.slotCounts.count(ofSlot: slot.index) }
+    }
+
     /// How many values of key space 0 are in `slots`.
     ///
     /// - Complexity: O(slots).

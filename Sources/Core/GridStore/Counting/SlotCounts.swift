@@ -31,14 +31,16 @@ struct SlotCounts {
 
     mutating func removeAll() { (counts, flushedCounts) = (counts.map { _ in 0 }, []) }
 
+    func count(ofSlot index: UInt16) -> Int {
+        let position = Int(index) >> shardBitCount
+        return max(0, Int(counts[position] - (flushedCounts.isEmpty ? 0 : max(0, flushedCounts[position]))))
+    }
+
     /// The sum over those of `slots` that the shard has.
     func sum(of slots: SlotSet, shardIndex: Int) -> Int {
-        counts.indices.reduce(0) { sum, index in
-            guard slots.contains(KeySlot(index: UInt16(index << shardBitCount | shardIndex))) else {
-                return sum
-            }
-            return sum
-                + max(0, Int(counts[index] - (flushedCounts.isEmpty ? 0 : max(0, flushedCounts[index]))))
+        counts.indices.reduce(0) { sum, position in
+            let index = UInt16(position << shardBitCount | shardIndex)
+            return slots.contains(KeySlot(index: index)) ? sum + count(ofSlot: index) : sum
         }
     }
 
