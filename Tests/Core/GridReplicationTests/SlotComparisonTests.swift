@@ -114,6 +114,20 @@ struct SlotComparisonTests {
         #expect(comparison.isEmpty)
     }
 
+    @Test(
+        "A slot of which the new owner has next to nothing is sent without a listing, unless something was evicted here",
+        arguments: [(64, 0, true), (63, 0, false), (64, 1, false)] as [(Int, UInt64, Bool)])
+    func withoutListing(ownCount: Int, evictedStamp: UInt64, isSentWhole: Bool) {
+        var comparison = SlotComparison(of: slot, digest: 1, isHandOver: true)
+        comparison.leastOwnCount = ownCount
+
+        let difference = comparison.receive(
+            .versions([held(1, 2)], evictedStamp: 0), ownEvictedStamp: evictedStamp,
+            ownVersions: { [held(2, 2)] })
+
+        #expect((difference?.toSend == .everything) == isSentWhole)
+    }
+
     @Test("Only a few slots are listed at once")
     func slotsAtOnce() {
         var comparison = ReplicaComparison()

@@ -61,6 +61,13 @@ struct Disposal: Sendable {
         looksForStrays = false
     }
 
+    /// Whether the offer has to wait, and is tried again later: it would have the rest of an unfinished handoff sent twice.
+    mutating func awaitsHandoff(through outboxes: [Outbox], at now: Instant) -> Bool {
+        guard slots == nil, outboxes.contains(where: \.isHandingOver) else { return false }
+        continuesAt = now + Self.deliveryInterval
+        return true
+    }
+
     /// The slots outside of `owned` in which there is an entry or an eviction stamp, to be offered to their owners now.
     ///
     /// - Returns: `nil` when they have been offered, or when the store cannot tell yet.

@@ -244,6 +244,7 @@ struct Handoff: Sendable {
             }
             disposal.begin(at: now.instant)
         }
+        guard !disposal.awaitsHandoff(through: outboxes, at: now.instant) else { return }
         let ownership = replica.ownership
         let suspected = replica.slots.drainingSlots
         if let slots = disposal.takeSlotsToOffer(from: replica.store, except: ownership.localSlots, at: now) {

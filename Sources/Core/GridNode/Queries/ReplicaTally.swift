@@ -79,8 +79,8 @@ struct ReplicaTally: Sendable {
         let waiting = behind.reduce(SlotSet()) { $0.union($1.slots) }
         // At each index, the slots with more than so many such owners.
         var levels: [SlotSet] = []
-        for (member, slots) in short.map({ ($0, waiting) }) + behind {
-            var rising = slots.intersection(table.slots(ownedBy: member))
+        for var rising in short.map({ table.slots(ownedBy: $0).intersection(waiting) }) + behind.map(\.slots)
+        {
             for index in levels.indices {
                 (levels[index], rising) = (levels[index].union(rising), levels[index].intersection(rising))
             }
