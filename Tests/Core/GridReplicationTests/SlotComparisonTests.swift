@@ -1,9 +1,10 @@
 import GridDeterminism
 import GridIdentity
-import GridReplication
 import GridStore
 import GridVersioning
 import Testing
+
+@testable import GridReplication
 
 /// One owner's copy of a slot, as a comparison sees it.
 private struct Copy {
