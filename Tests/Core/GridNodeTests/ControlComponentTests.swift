@@ -140,6 +140,22 @@ struct HandoffTests {
         #expect((101...120).contains(syncedAt ?? 0))
     }
 
+    @Test(
+        "A handoff that has ended just before the node made the same placement counts",
+        arguments: [(0, 1, true), (1, 1, false), (0, 3, false)] as [(UInt64, Int, Bool)])
+    func earlyHandoff(placementOffset: UInt64, delay: Int, isSynced: Bool) {
+        var handoff = joined()
+        var effects = NodeEffects()
+        let next = makeOwnership(local: 0, count: 2, replacing: replica.ownership)
+        let gained = next.localSlots.subtracting(replica.ownership.localSlots)
+
+        replica.slots.receivedWhole(
+            gained, placedAs: next.table.fingerprint &+ placementOffset, at: start.instant)
+        handoff.publish(next, hasLeft: false, at: moment(after: delay), into: &effects)
+
+        #expect(replica.slots.settled(among: gained) == (isSynced ? gained : SlotSet()))
+    }
+
     @Test("A slot goes on syncing while its former owner is silent, although that owns it no longer")
     func silentPredecessor() {
         let ownership = makeOwnership(local: 0, count: 3, replicaCount: 1)

@@ -84,6 +84,10 @@ struct Handoff: Sendable {
         }
         let whole = gained.filter { !change.isHeldElsewhere($0) || PlantedDefect.prematureSettling.isPlanted }
         replica.slots.settle(SlotSet(whole))
+        // Members learn of a death one after the other, and no poll ends the wait while one is dead.
+        replica.slots.settle(
+            replica.slots.takeReceivedEarly(placedAs: new.table.fingerprint, at: now.instant)
+                .intersection(SlotSet(gained)))
         if !new.hasSameHosts(as: old) { beginSettling(at: now.instant) }
         effects.ownership = new
         if old.localIndex == nil {

@@ -43,6 +43,8 @@ package struct SlotTable: ~Copyable, Sendable {
     private let lapsed = Locked((slots: SlotSet(), since: HybridTimestamp.zero))
     /// The slots of others for which a member has taken this node to be an owner.
     private let reliedOn = AtomicSlotSet()
+    /// The slots that were received completely under a placement that this node has yet to make, and since when.
+    private let early = Locked((slots: SlotSet(), placement: UInt64(0), since: Instant.zero))
     private let stage = Atomic(Lifecycle.serving)
     private let progress = Atomic(Progress.none.rawValue)
     private let memberCount = Atomic(0)
@@ -164,11 +166,26 @@ package struct SlotTable: ~Copyable, Sendable {
     }
 
     /// `slots` have been received completely from a node that was settled in them.
-    func receivedWhole(_ slots: SlotSet, at now: Instant) {
+    func receivedWhole(_ slots: SlotSet, placedAs placement: UInt64? = nil, at now: Instant) {
         guard !slots.isEmpty else { return }
         expectHandOver(at: now)
+        if let placement, placement != ownership.table.fingerprint {
+            early.withLock { early in
+                if early.placement != placement || early.slots.isEmpty { early = (SlotSet(), placement, now) }
+                early.slots.formUnion(slots)
+            }
+        }
         settle(slots)
         if settledCount == ownedCount { reach(.complete) }
+    }
+
+    /// The slots that a member with this placement has completed just before this node made it too.
+    func takeReceivedEarly(placedAs placement: UInt64, at now: Instant) -> SlotSet {
+        early.withLock { early in
+            let slots = exchange(&early.slots, with: SlotSet())
+            return early.placement == placement && now < early.since + Rebalance.spreadingTime
+                ? slots : SlotSet()
+        }
     }
 
     /// A peer has had something for this node, and more may come.
@@ -180,6 +197,7 @@ package struct SlotTable: ~Copyable, Sendable {
             serving.subtract(slots)
             heldBack.subtract(slots)
         }
+        early.withLock { $0.slots = $0.slots.subtracting(slots) }
     }
 
     func markIncomplete(_ slot: KeySlot) {
@@ -215,7 +233,10 @@ package struct SlotTable: ~Copyable, Sendable {
     func isReliedOn(_ slot: KeySlot) -> Bool { reliedOn.contains(slot) }
 
     /// What is held of draining slots is about to be offered to their owners.
-    func forgetReliance() { published.withLock { _ in reliedOn.subtract(.all) } }
+    func forgetReliance() {
+        published.withLock { _ in reliedOn.subtract(.all) }
+        early.withLock { $0.slots = SlotSet() }
+    }
 
     /// Nothing is held of these slots.
     func disposed(of slots: SlotSet) {

@@ -41,8 +41,9 @@ struct ReplicationReceiver: ~Copyable {
         at now: Moment
     ) throws(WireError) {
         let isClockAcceptable = message.isClockAcceptable
+        let placement = try reader.readUInt64()
         // As published: a plane that has not been told yet would pass entries on to those who were owners.
-        let relay = Relay(from: sender, placedBy: try reader.readUInt64(), replica.ownership)
+        let relay = Relay(from: sender, placedBy: placement, replica.ownership)
         var relayed: [Outbox] = []
         var receipt = isClockAcceptable ? ReplicationReceipt.merged : .clockTooFarAhead
         var (isOwner, hasDropped) = (true, false)
@@ -153,7 +154,7 @@ struct ReplicationReceiver: ~Copyable {
             replica.slots.expectHandOver(at: now.instant)
         } else {
             for veto in remarks.vetoes { adopt(veto, sentAt: message.header.clock) }
-            replica.slots.receivedWhole(slots, at: now.instant)
+            replica.slots.receivedWhole(slots, placedAs: placement, at: now.instant)
         }
         if remarks.slotByteCount > 0 {
             postponement.noteSlots(on: message.link, at: replica, over: &rpc, now: now)
