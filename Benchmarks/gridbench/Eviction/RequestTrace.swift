@@ -25,6 +25,8 @@ struct RequestTrace {
                 name: "zipf and a loop", keys: mixing(popular) { UInt32(keyCount + $0 % (capacity * 3 / 2)) }),
             RequestTrace(name: "loop", keys: (0..<requestCount).map { UInt32($0 % (capacity * 5 / 4)) }),
             RequestTrace(name: "zipf, shifting", keys: shifting(popular)),
+            RequestTrace(name: "zipf, new prefix", keys: changingPrefix(popular)),
+            RequestTrace(name: "written, read later", keys: readLater(after: capacity / 4)),
         ]
     }
 
@@ -36,6 +38,19 @@ struct RequestTrace {
     private static func interruptingWithScans(_ popular: [UInt32]) -> [UInt32] {
         popular.indices.map { position in
             position % 150_000 < 100_000 ? popular[position] : UInt32(keyCount + position)
+        }
+    }
+
+    /// Three times, all keys are replaced by new ones.
+    private static func changingPrefix(_ popular: [UInt32]) -> [UInt32] {
+        popular.indices.map { popular[$0] + UInt32($0 * 4 / popular.count * keyCount) }
+    }
+
+    /// Each key is asked for twice, with `distance` new keys in between; the first time is its write.
+    private static func readLater(after distance: Int) -> [UInt32] {
+        (0..<requestCount).map { (position: Int) in
+            let lead = position.isMultiple(of: 2) ? distance : 0
+            return UInt32(position / 2 + lead)
         }
     }
 

@@ -43,7 +43,7 @@ extension ShardedStore {
             let entry = heldEntry(key, fingerprint)
             if let now {
                 let outcome = ReadOutcome(reading: entry, shared.tags) { $0 <= now }
-                let hitCount = shard.count(outcome)
+                let hitCount = shard.count(outcome, of: fingerprint)
                 if outcome == .hit, HotKeys.isNoted(hitCount) { reader.noteHotKey(key, fingerprint) }
             }
             entry?.visitPortableForm(settings.dictionary, shared.tags, extent: extent, body)

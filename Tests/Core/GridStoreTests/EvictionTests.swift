@@ -94,6 +94,37 @@ struct EvictionTests {
         store.checkInvariants()
     }
 
+    @Test(
+        "Entries that were never read go before newer ones, whatever their size",
+        arguments: [(8, 60_000), (8, 150_000), (1_000, 2_500), (1_000, 8_000)])
+    func unreadEntriesGoFirst(valueByteCount: Int, oldCount: Int) throws {
+        let store = makeStore(memoryLimitInBytes: 2 << 20, shardCount: 1)
+        let value = noise(byteCount: valueByteCount, seed: 1)
+        for number in 0..<oldCount { try store.put(value, bytes("old-\(number)"), version(0)) }
+        let count = store.liveEntryCount / 2
+
+        for number in 0..<count { try store.put(value, bytes("new-\(number)"), version(0)) }
+
+        #expect((0..<count).count { store.metadata(bytes("new-\($0)")) != nil } > count * 95 / 100)
+        store.checkInvariants()
+    }
+
+    @Test("The probation grows until entries that are read once, long after their write, are found")
+    func probationGrows() throws {
+        let store = makeStore(memoryLimitInBytes: 1 << 20, shardCount: 1)
+        let value = noise(byteCount: 100, seed: 1)
+        var hitCount = 0
+
+        // The store holds about 6,500 entries.
+        for number in 0..<40_000 {
+            try store.put(value, bytes("\(number + 2_000)"), version(0))
+            if store.get(bytes("\(number)")) != nil, number >= 20_000 { hitCount += 1 }
+        }
+
+        #expect(hitCount > 19_500)
+        store.checkInvariants()
+    }
+
     @Test("A key that is written again soon after it had to go is counted, and stays")
     func returningKey() throws {
         let store = makeStore(memoryLimitInBytes: 1 << 20, shardCount: 1)

@@ -44,7 +44,8 @@ package struct CollectionEntries {
         return try store.shard(of: fingerprint.slot).withLock(unless: holding) { (shard) throws(StoreError) in
             let found = shard.location(of: key, fingerprint)
             if countsAsRead {
-                _ = shard.count(ReadOutcome(reading: found?.entry, shard.table.shared.tags) { $0 <= now })
+                let outcome = ReadOutcome(reading: found?.entry, shard.table.shared.tags) { $0 <= now }
+                _ = shard.count(outcome, of: fingerprint)
             }
             let location = shard.unexpired(found, of: key, fingerprint, at: now)
             let (entry, head) = (location?.entry, OperationHead(operand))

@@ -40,6 +40,8 @@ import Synchronization
         static let claimed = Marks(rawValue: 8)
         /// Two bits that count its reprieves since it was last used.
         static let reprieves = Marks(rawValue: 48)
+        /// The entry is a newcomer for which the queue has had no room.
+        static let unqueued = Marks(rawValue: 64)
     }
 
     private static let tombstoneFlag: UInt8 = 2

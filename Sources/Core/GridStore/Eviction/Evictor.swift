@@ -12,7 +12,7 @@ struct MemoryPressure {
 /// How memory is found when the limit is reached.
 ///
 /// First tombstones go, while they take more than their part. Then the oldest newcomers are judged, while they take more than
-/// theirs (see ``Probation``). Then a hand goes round the pages: it drops the entries that were not used since its last visit
+/// their ``ProbationShare`` (see ``Probation``). Then a hand goes round the pages: it drops the entries that were not used since its last visit
 /// and takes the mark of use from the others. Because whole pages are visited, pages empty and can be given to another size
 /// class: what survives on a page moves into gaps of other pages of its class. The cost of taking marks away is paid for by the
 /// uses that set them. Locks and counters get ``Reprieves``, and tag indexes go last (see ``TagIndexClass``).
@@ -62,6 +62,7 @@ struct Evictor {
     /// What they were when shards were last compared.
     private var compared = (evictionCount: UInt64(0), returnCount: UInt64(0))
     private var probation = Probation()
+    private var share = ProbationShare()
     private var reprieves = Reprieves()
     /// How many were granted since the search for room began.
     private var reprieveCount = 0
@@ -69,6 +70,10 @@ struct Evictor {
     private var sweptAt: WallTime?
     /// The page at which eviction goes on.
     private var handPageNumber = 0
+    /// Whether the hand has yet to pass all entries from before the first eviction; they are older than every newcomer.
+    private var isInFirstRound = true
+    /// The page at which the search for newcomers goes on that are not in the queue.
+    private var unqueuedHandPageNumber = 0
     /// The page at which the eviction of tombstones goes on.
     private var tombstoneHandPageNumber = 0
     /// The page at which the removal of flushed entries goes on.
@@ -82,8 +87,11 @@ struct Evictor {
     /// Begins anew, because all entries are gone; what has been counted stays.
     mutating func removeAll() {
         handPageNumber = 0
+        isInFirstRound = true
+        unqueuedHandPageNumber = 0
         tombstoneHandPageNumber = 0
         probation = Probation()
+        share = ProbationShare()
         reprieves = Reprieves()
     }
 
@@ -155,6 +163,8 @@ struct Evictor {
         if !probation.suits(limitInBytes: table.budget.reachableLimitInBytes), table.hasEvictableValues {
             resizeProbation(at: now, &table)
         }
+        table.directory.evictions.resize(forEntryCount: table.liveEntryCount)
+        share.adapt(to: table.directory.evictions.takeMisses(), entryCount: table.liveEntryCount)
         return makeRoom(for: need, at: now, &table)
     }
 
@@ -225,9 +235,11 @@ struct Evictor {
 
     /// Whether newcomers are to be judged first, because they take more than their part.
     ///
-    /// A tenth is what the source of ``Probation`` found best for most workloads.
+    /// Very small ones get only what the queue holds, unless misses ask for more: it costs more to find the others.
     private func hasManyNewcomers(_ table: inout EntryTable) -> Bool {
-        table.sums.probationByteCount > table.budget.reachableLimitInBytes / 10 || probation.isCrowded
+        guard !isInFirstRound else { return false }
+        return table.sums.probationByteCount > share.byteCount(of: table.budget.reachableLimitInBytes)
+            || probation.isCrowded && !share.isRaised
     }
 
     /// Whether memory is there for `need`, after everything was freed that can be.
@@ -250,6 +262,7 @@ struct Evictor {
         guard let number = table.arena.nextPage(from: handPageNumber, where: { $0.use != .none }) else {
             return 0
         }
+        if number < handPageNumber, probation.isActive { isInFirstRound = false }
         handPageNumber = number + 1
         if pressure != .gentle, table.scope != .allKeys, table[endsOfPage: number].expiry == .max { return 0 }
         let entryCount = table.arena.occupiedCount(ofPage: number)
@@ -289,7 +302,13 @@ struct Evictor {
         guard !table.isFlushed(entry) else { return table.remove(reference) }
         table.noteEviction(of: entry, at: now)
         table.tell(entry.isExpired(at: now) ? .expired : .evicted, of: entry)
-        table.remove(reference)
+        let fingerprint = table.fingerprint(of: entry)
+        if probation.isActive, !entry.isTombstone, !entry.isExpired(at: now) {
+            let isNewcomer = isInFirstRound || entry.marks.contains(.newcomer)
+            if isNewcomer { probation.remember(fingerprint.hash) }
+            table.directory.evictions.noteEviction(ofKey: fingerprint.hash, wasNewcomer: isNewcomer)
+        }
+        table.remove(reference, fingerprint)
     }
 
     /// Drops one live entry, if possible one that was not used: one place is all that is needed.
@@ -389,29 +408,54 @@ struct Evictor {
     ) {
         let newcomer = Probation.Newcomer(
             reference: reference, keyHash: UInt32(truncatingIfNeeded: fingerprint.hash))
-        guard let oldest = probation.append(newcomer), let (entry, _) = entry(of: oldest, &table) else {
-            return
+        guard let oldest = probation.append(newcomer), let entry = entry(of: oldest, &table) else { return }
+        if entry.marks.contains(.used) {
+            table.establish(entry, at: oldest.reference)
+        } else {
+            table.unqueue(entry)
         }
-        table.establish(entry, at: oldest.reference)
     }
 
-    /// Lets the oldest newcomers stay or go; returns how many it looked at.
+    /// Lets the oldest newcomers stay or go; returns how many entries it looked at.
+    ///
+    /// Those that have left the queue are the oldest. Where they are rare, the queue has to make up for the search.
     private mutating func judgeNewcomers(at now: WallTime, _ table: inout EntryTable) -> Int {
+        var (visitedCount, foundCount) = (0, 0)
+        while table.sums.unqueuedCount > 0, foundCount == 0, visitedCount < Self.gentleEntryCount / 4,
+            let number = table.arena.nextPage(from: unqueuedHandPageNumber, where: { $0.use != .none })
+        {
+            unqueuedHandPageNumber = number + 1
+            visitedCount += 1 + table.arena.occupiedCount(ofPage: number)
+            var placeIndex = 0
+            while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
+                guard entry.marks.contains(.unqueued) else { continue }
+                foundCount += 1
+                judge(entry, at: reference, now: now, &table)
+            }
+        }
+        return visitedCount + (foundCount * 32 > visitedCount ? 0 : judgeQueued(at: now, &table))
+    }
+
+    /// The same for the newcomers at the head of the queue.
+    private mutating func judgeQueued(at now: WallTime, _ table: inout EntryTable) -> Int {
         for judgedCount in 0..<Self.judgedCount {
             guard let newcomer = probation.popFirst() else { return judgedCount }
-            guard let (entry, fingerprint) = entry(of: newcomer, &table) else { continue }
-            if !entry.isExpired(at: now),
-                entry.marks.contains(.used) || table.scope.pins(entry) || table.isSparedIndex(entry)
-                    || isReprieved(entry, table)
-            {
-                entry.forgetUse()
-                table.establish(entry, at: newcomer.reference)
-                continue
-            }
-            if !entry.isExpired(at: now) { probation.remember(fingerprint.hash) }
-            dropValue(entry, at: newcomer.reference, now: now, &table)
+            guard let entry = entry(of: newcomer, &table) else { continue }
+            judge(entry, at: newcomer.reference, now: now, &table)
         }
         return Self.judgedCount
+    }
+
+    /// Promotes a newcomer, or evicts it.
+    private mutating func judge(
+        _ entry: Entry, at reference: EntryReference, now: WallTime, _ table: inout EntryTable
+    ) {
+        guard !entry.isExpired(at: now),
+            entry.marks.contains(.used) || table.scope.pins(entry) || table.isSparedIndex(entry)
+                || isReprieved(entry, table)
+        else { return dropValue(entry, at: reference, now: now, &table) }
+        entry.forgetUse()
+        table.establish(entry, at: reference)
     }
 
     /// Begins to remember newcomers, or adapts what is remembered to the limit, if there can be memory for it.
@@ -420,21 +464,18 @@ struct Evictor {
         let byteCount = Probation.byteCount(limitInBytes: limitInBytes, entryCount: table.index.count)
         let missing = byteCount - probation.byteCount
         guard missing <= 0 || makeRoom(for: .bytes(missing), at: now, &table) else { return }
-        while probation.count > Probation.queueCapacity(limitInBytes) { _ = judgeNewcomers(at: now, &table) }
+        while probation.count > Probation.queueCapacity(limitInBytes) { _ = judgeQueued(at: now, &table) }
         table.budget.giveBack(probation.byteCount)
         probation.resize(limitInBytes: limitInBytes, entryCount: table.index.count)
         table.budget.take(probation.byteCount)
     }
 
-    /// The entry that a newcomer's record was made for, if it is still there and on probation.
-    private func entry(of newcomer: Probation.Newcomer, _ table: inout EntryTable) -> (Entry, KeyFingerprint)?
-    {
+    /// The entry that a newcomer's record was made for, if it is still there and in the queue.
+    private func entry(of newcomer: Probation.Newcomer, _ table: inout EntryTable) -> Entry? {
         guard table.arena.isPlace(newcomer.reference) else { return nil }
         let entry = table.arena.entry(at: newcomer.reference)
-        guard entry.marks.isSuperset(of: [.held, .newcomer]) else { return nil }
-        let fingerprint = table.fingerprint(of: entry)
-        guard UInt32(truncatingIfNeeded: fingerprint.hash) == newcomer.keyHash else { return nil }
-        return (entry, fingerprint)
+        guard entry.marks.intersection([.held, .newcomer, .unqueued]) == [.held, .newcomer] else { return nil }
+        return UInt32(truncatingIfNeeded: table.fingerprint(of: entry).hash) == newcomer.keyHash ? entry : nil
     }
 
     // MARK: What time and flushes end
@@ -498,9 +539,10 @@ struct Evictor {
         guard table.beginEvacuation(ofPage: number) else { return }
         var placeIndex = 0
         while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
-            let (fingerprint, isNewcomer) = (table.fingerprint(of: entry), entry.marks.contains(.newcomer))
+            let fingerprint = table.fingerprint(of: entry)
+            let isQueued = entry.marks.intersection([.newcomer, .unqueued]) == .newcomer
             let place = table.move(reference, fingerprint)
-            if isNewcomer { putOnProbation(place, fingerprint, &table) }
+            if isQueued { putOnProbation(place, fingerprint, &table) }
         }
         table.reclaimAll()
     }

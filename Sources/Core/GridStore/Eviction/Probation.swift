@@ -15,7 +15,7 @@ struct Probation {
         var keyHash: UInt32 = 0
     }
 
-    /// A ring of newcomers; while memory is not short, the oldest leave it unjudged when it is full.
+    /// A ring of newcomers; when it is full, the oldest leave it and are found by their marks.
     private var queue: [Newcomer] = []
     private var first = 0
     private(set) var count = 0

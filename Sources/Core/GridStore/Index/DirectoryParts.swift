@@ -22,6 +22,7 @@ struct DirectoryParts: ~Copyable, Sendable {
     let scannedEntryCount = Atomic(0)
     /// Whether an entry was ever evicted, or refused for lack of room.
     let hasEvicted = Atomic(false)
+    let evictions = EvictionSample()
 
     init(_ settings: ShardSettings, tables: UnsafePointer<TableParts>, memory: MemoryPool) {
         tablesAddress = UInt(bitPattern: tables)

@@ -81,6 +81,10 @@ import Synchronization
         if !hasEvicted { unsafe parts.pointee.hasEvicted.store(true, ordering: .relaxed) }
     }
 
+    var evictions: EvictionSample {
+        @inline(__always) _read { yield unsafe parts.pointee.evictions }
+    }
+
     var scanEffort: ScanEffort {
         unsafe ScanEffort(
             bucketCount: parts.pointee.scannedBucketCount.load(ordering: .relaxed),

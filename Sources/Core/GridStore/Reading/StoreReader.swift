@@ -136,6 +136,7 @@ final class StoreReader: Sendable {
                 // What has expired is removed, which takes the lock.
                 if outcome != .expired || entry.flatMap({ end(of: $0, hasPassed) }) == nil {
                     count(outcome, of: key, fingerprint, registration)
+                    if outcome == .absent { directory.evictions.noteMiss(ofKey: fingerprint.hash) }
                     return outcome == .hit
                 }
             }
@@ -143,7 +144,7 @@ final class StoreReader: Sendable {
         return shards[number].withLock { state in
             let entry = directory.find(key, fingerprint)?.entry
             let outcome = visit(entry, behind: directory.unsweptFence)
-            _ = state.count(outcome)
+            _ = state.count(outcome, of: fingerprint)
             if outcome == .expired, let entry, let end = end(of: entry, hasPassed) {
                 state.endExpired(key, fingerprint, at: end)
             }

@@ -13,6 +13,8 @@ struct EntryTable: ~Copyable {
         var tombstoneByteCount = 0
         /// The places of newcomers.
         var probationByteCount = 0
+        /// How many newcomers are not in the queue.
+        var unqueuedCount = 0
         var compressionSavedByteCount = 0
         var labelledCount = 0
         /// The places of each ``TagIndexClass``, by its number.
@@ -33,7 +35,9 @@ struct EntryTable: ~Copyable {
                 tagIndexByteCounts[indexClass.number] += sign * placeByteCount
             }
             if entry.expires { expiring.add(sign, to: entry.keySpace) }
-            if entry.marks.contains(.newcomer) { probationByteCount += sign * placeByteCount }
+            guard entry.marks.contains(.newcomer) else { return }
+            probationByteCount += sign * placeByteCount
+            if entry.marks.contains(.unqueued) { unqueuedCount += sign }
         }
     }
 
@@ -177,8 +181,15 @@ struct EntryTable: ~Copyable {
 
     /// Ends the probation of an entry.
     mutating func establish(_ entry: Entry, at reference: EntryReference) {
-        entry.remove(.newcomer)
+        if entry.marks.contains(.unqueued) { sums.unqueuedCount -= 1 }
+        entry.remove([.newcomer, .unqueued])
         sums.probationByteCount -= arena.placeByteCount(of: reference)
+    }
+
+    /// Notes that a newcomer has left the queue, and is still on probation.
+    mutating func unqueue(_ entry: Entry) {
+        entry.add(.unqueued)
+        sums.unqueuedCount += 1
     }
 
     /// Forgets an entry altogether, and merges a bucket or two when the index has become sparse.

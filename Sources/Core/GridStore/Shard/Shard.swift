@@ -484,7 +484,8 @@ struct Shard: ~Copyable {
     }
 
     /// Counts a read that was made within the lock; returns how many hits there were.
-    mutating func count(_ outcome: ReadOutcome) -> UInt64 {
+    mutating func count(_ outcome: ReadOutcome, of fingerprint: KeyFingerprint) -> UInt64 {
+        if outcome == .absent { table.directory.evictions.noteMiss(ofKey: fingerprint.hash) }
         if outcome == .hit { reads.hitCount += 1 } else { reads.missCount += 1 }
         if outcome == .deleted { reads.deletedMissCount += 1 }
         if outcome == .expired { reads.expiredMissCount += 1 }
