@@ -5,7 +5,7 @@ private import Synchronization
 
 /// The one rule for whether another owner may hold a key that this node finds absent; a change that depends on the key then polls.
 ///
-/// That is so if this node may have evicted the key, or holds only the tombstone that was sent in place of an evicted change.
+/// That is so if this node may have evicted the key since the last flush, or holds only the tombstone that was sent in place of an evicted change.
 struct Losses: ~Copyable, Sendable {
     /// Expired collections leave such tombstones, too, and at most nodes none has ever come from a peer.
     private let hasMergedAny = Atomic(false)
@@ -18,8 +18,9 @@ struct Losses: ~Copyable, Sendable {
 
     /// `held` is the version of the key in the store.
     @inline(__always)
-    func mayHide(keyHeldAs held: Version?, in slot: KeySlot, of store: ShardedStore) -> Bool {
-        guard let held else { return store.hasEvicted(near: slot) }
+    func mayHide(_ key: Span<UInt8>, heldAs held: Version?, in slot: KeySlot, of store: ShardedStore) -> Bool
+    {
+        guard let held else { return EvictedEntries.mayInclude(key, in: slot, of: store) }
         return _slowPath(held.standsForLoss) && hasMergedAny.load(ordering: .acquiring)
     }
 

@@ -235,7 +235,7 @@ package struct Executor: Sendable {
         }
         let lacksEntry =
             isOrdered
-            && replica.losses.mayHide(keyHeldAs: isHeld ? held : nil, in: slot, of: store)
+            && replica.losses.mayHide(key, heldAs: isHeld ? held : nil, in: slot, of: store)
         if let obstacle = authority.obstacle(
             to: .read, ofKey: key, in: slot, lacksEntry: lacksEntry, at: replica)
         {
@@ -378,7 +378,7 @@ package struct Executor: Sendable {
     ) -> EntryChange {
         let (isBlind, wall) = (decision.rule.isBlind, decision.wall)
         let lacksEntry =
-            !isBlind && replica.losses.mayHide(keyHeldAs: held?.version, in: slot, of: replica.store)
+            !isBlind && replica.losses.mayHide(key, heldAs: held?.version, in: slot, of: replica.store)
             && !(PlantedDefect.skippedTombstone.isPlanted && decision.rule.action == .delete)
         obstacle = authority.obstacle(
             to: isBlind ? .blindWrite : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
@@ -417,7 +417,7 @@ package struct Executor: Sendable {
                 to: isRead ? .read : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
                 lacksEntry: isRead
                     ? held == nil && replica.slots.isIncomplete(slot)
-                    : replica.losses.mayHide(keyHeldAs: held?.version, in: slot, of: replica.store),
+                    : replica.losses.mayHide(key, heldAs: held?.version, in: slot, of: replica.store),
                 at: replica
             )
             guard obstacle == nil else { return nil }

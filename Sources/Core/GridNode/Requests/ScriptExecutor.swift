@@ -92,7 +92,7 @@ struct ScriptExecutor {
             if let obstacle = authority.obstacle(
                 to: access, ofKey: key.span, in: fingerprint.slot, held: form?.metadata.version,
                 lacksEntry: replica.losses.mayHide(
-                    keyHeldAs: form?.metadata.version, in: fingerprint.slot, of: store), at: replica)
+                    key.span, heldAs: form?.metadata.version, in: fingerprint.slot, of: store), at: replica)
             {
                 throw .obstructed(obstacle)
             }

@@ -78,7 +78,8 @@ struct TransactionExecutor {
                 obstacle = authority.obstacle(
                     to: access, ofKey: key.span, in: slot, held: held?.version,
                     lacksEntry: index < consulted.count
-                        && replica.losses.mayHide(keyHeldAs: held?.version, in: slot, of: store), at: replica)
+                        && replica.losses.mayHide(key.span, heldAs: held?.version, in: slot, of: store),
+                    at: replica)
                 return .none
             })
         // Locks without requirements look at no entry.

@@ -6,13 +6,13 @@ extension EntryTable {
     /// Remembers that an entry went before its time.
     mutating func noteEviction(of entry: Entry, at now: WallTime) {
         if !entry.isKept(at: now), shared.horizon.isPastGrace(entry.version, at: now) { return }
-        directory.noteEviction()
+        directory.noteEviction(of: entry.timestamp)
         digests.noteEviction(of: entry.timestamp, slotIndex: entry.slotIndex)
     }
 
     /// Remembers that there was no room for an entry: it counts as evicted, or peers would send it for ever.
     mutating func noteRefusal(of version: Version, slotIndex: UInt16) {
-        directory.noteEviction()
+        directory.noteEviction(of: version.timestamp.packed)
         digests.noteEviction(of: version.timestamp.packed, slotIndex: slotIndex)
     }
 

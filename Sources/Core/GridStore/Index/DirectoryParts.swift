@@ -20,8 +20,8 @@ struct DirectoryParts: ~Copyable, Sendable {
     let overflows: BucketPages
     let scannedBucketCount = Atomic(0)
     let scannedEntryCount = Atomic(0)
-    /// Whether an entry was ever evicted, or refused for lack of room.
-    let hasEvicted = Atomic(false)
+    /// The greatest packed stamp of an entry that was evicted, or refused for lack of room; zero if there was none.
+    let evictedStamp = Atomic<UInt64>(0)
     let evictions = EvictionSample()
 
     init(_ settings: ShardSettings, tables: UnsafePointer<TableParts>, memory: MemoryPool) {

@@ -75,10 +75,13 @@ import Synchronization
     }
 
     /// Whether an entry was ever evicted, or refused for lack of room.
-    var hasEvicted: Bool { unsafe parts.pointee.hasEvicted.load(ordering: .relaxed) }
+    var hasEvicted: Bool { evictedStamp != 0 }
 
-    func noteEviction() {
-        if !hasEvicted { unsafe parts.pointee.hasEvicted.store(true, ordering: .relaxed) }
+    /// The greatest packed stamp of such an entry.
+    var evictedStamp: UInt64 { unsafe parts.pointee.evictedStamp.load(ordering: .relaxed) }
+
+    func noteEviction(of stamp: UInt64) {
+        unsafe parts.pointee.evictedStamp.store(max(evictedStamp, stamp, 1), ordering: .relaxed)
     }
 
     var evictions: EvictionSample {

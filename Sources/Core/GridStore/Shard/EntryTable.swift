@@ -360,6 +360,8 @@ struct EntryTable: ~Copyable {
     /// Begins to keep digests; no stamp after `evictedStamp` has been evicted so far.
     mutating func beginDigests(evictedStamp: UInt64) {
         countsEveryEntry = true
+        // Absent keys are refused up to that stamp from now on.
+        if directory.hasEvicted { directory.noteEviction(of: evictedStamp) }
         digests.begin(evictedStamp: evictedStamp)
     }
 
