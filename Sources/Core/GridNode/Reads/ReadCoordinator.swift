@@ -19,6 +19,8 @@ struct ReadCoordinator: ~Copyable {
         let id: OperationID
         let key: [UInt8]
         var level = ReadLevel.one
+        /// What the user needs of the value.
+        var part = ValuePart.whole
         /// Nothing older will do.
         var floor: Version?
         /// Whether the floor is only a write of this node, which may be evicted, or out of reach with its stand-in.
@@ -41,6 +43,21 @@ struct ReadCoordinator: ~Copyable {
         var requests: [PeerRequest.Key] = []
         /// A write of concern `local` of this node that had not reached every owner when the read began.
         var carried: StoredForm?
+        /// The length of each version of which an answer holds only the part that was asked for.
+        var wholeByteCounts: [(version: Version, count: Int)] = []
+
+        mutating func note(_ answer: ReplicaAnswer, wholeByteCount: Int?) {
+            guard let wholeByteCount, let form = answer.form else { return }
+            wholeByteCounts.append((form.metadata.version, wholeByteCount))
+        }
+
+        /// The length of the value if `form` is only a part of it; a member of an older release sends the whole.
+        func wholeByteCount(ifPart form: StoredForm) -> Int? {
+            guard case .raw = form.metadata.encoding else { return nil }
+            return wholeByteCounts.first {
+                $0.version == form.metadata.version && $0.count != form.bytes.count
+            }?.count
+        }
     }
 
     private enum Task: Sendable {
@@ -94,7 +111,7 @@ struct ReadCoordinator: ~Copyable {
         let slot = KeySlot(of: query.key.span)
         var read = Read(
             query: query, slot: slot, ownership: ownership, kinshipRevision: replica.kinship.revision)
-        var operation = operation(for: read, avoiding: avoided, over: rpc, at: now)
+        var operation = operation(for: &read, avoiding: avoided, over: rpc, at: now)
         let first = operation.start()
         read.operation = operation
         if replica.recentWrites.hasUnordered(at: now.wall) {
@@ -129,7 +146,8 @@ struct ReadCoordinator: ~Copyable {
             written = nil
         }
         let query = Query(
-            id: id, key: order.decision.key, floor: written, isFloorOwnWrite: written != nil,
+            id: id, key: order.decision.key, part: order.terms.part, floor: written,
+            isFloorOwnWrite: written != nil,
             wantsNews: order.terms.wantsNews, trace: order.trace)
         begin(query, under: ownership, until: order.endsAt, avoiding: avoided, over: &rpc, at: now)
     }
@@ -162,6 +180,10 @@ struct ReadCoordinator: ~Copyable {
         let isOwner = try reader.readOwnerMark() || replica.isLeaving
         // Only an old entry comes with marks.
         let marks = try reader.readMarks()
+        if reader.remainingByteCount > 0 {
+            let byteCount = try reader.readCount(of: "value", maximum: Int(UInt32.max))
+            _ = reads.update(key) { $0.note(answer, wholeByteCount: byteCount) }
+        }
         guard let (ownership, slot) = reads.read(key, { ($0.ownership, $0.slot) }) else { return }
         guard marks.isEmpty || replica.kinship.trusts(marks) else {
             return fail(node, for: key, over: &rpc, at: now)
@@ -210,7 +232,7 @@ struct ReadCoordinator: ~Copyable {
 
     /// The read as the owners under its ownership can answer it.
     private func operation(
-        for read: borrowing Read, avoiding avoided: NodeAddress? = nil, over rpc: borrowing PeerRPC,
+        for read: inout Read, avoiding avoided: NodeAddress? = nil, over rpc: borrowing PeerRPC,
         at now: Moment
     )
         -> ReadOperation
@@ -220,7 +242,11 @@ struct ReadCoordinator: ~Copyable {
         let required = level.requiredAnswers(ownerCount: ownership.table.ownerCount)
         // If one answer is enough, this node's own memory has been read already.
         let countsAsRead = localIndex != nil && (required > 1 || avoided != nil)
-        let own = replica.answer(forKey: read.query.key.span, in: slot, readAt: countsAsRead ? now.wall : nil)
+        let key = read.query.key
+        let held = PartialAnswer(
+            read.query.part, ofKey: key.span, in: slot, at: replica, countsAsRead: countsAsRead, at: now.wall)
+        let own = held.answer
+        read.note(own, wholeByteCount: held.wholeByteCount)
         var owners = ownership.nearestOwners(of: slot)
         for _ in owners.indices.dropFirst() {
             let address = ownership.addresses[Int(owners[0])]
@@ -270,6 +296,7 @@ struct ReadCoordinator: ~Copyable {
                 ) { writer in
                     writer.writeCountedBytes(query.key.span)
                     writer.write(UInt8(query.wantsNews ? 1 : 0))
+                    if !query.part.isWhole { writer.write(query.part) }
                 }
                 if let request {
                     rpc.zone(at: ownership.addresses[Int(node)])?.count(readCount: 1, writeCount: 0)
@@ -308,7 +335,7 @@ struct ReadCoordinator: ~Copyable {
         guard var read = reads[key], ownership.table.ownerCount > 0 else { return }
         for request in exchange(&read.requests, with: []) { rpc.take(request) }
         read.ownership = ownership
-        var operation = operation(for: read, over: rpc, at: now)
+        var operation = operation(for: &read, over: rpc, at: now)
         let first = operation.start()
         read.operation = operation
         reads[key] = read
@@ -338,14 +365,17 @@ struct ReadCoordinator: ~Copyable {
         let answer: CacheAnswer
         switch outcome {
         case .newest(let form, let stale):
-            if !stale.isEmpty, let read = reads[key] {
+            let wholeByteCount = reads.read(key) { $0.wholeByteCount(ifPart: form) } ?? nil
+            // A part repairs nobody; anti-entropy brings the value.
+            if !stale.isEmpty, wholeByteCount == nil, let read = reads[key] {
                 rpc.statistics.repairedCopyCount += repair.send(
                     form, to: stale, after: read, at: now, into: &rpc.effects)
             }
             answer =
                 query.isInspection
                 ? inspectionAnswer(from: form, ofKey: query.key.span, at: now.wall)
-                : replica.answer(from: form, ofKey: query.key.span, at: now.wall)
+                : replica.answer(from: form, ofKey: query.key.span, at: now.wall).asPart(
+                    ofByteCount: wholeByteCount)
         case .nothing:
             answer = .missing
         case .outdated where query.isFloorOwnWrite:

@@ -73,12 +73,14 @@ struct ReadRouter {
         {
             replica.willBeCopied(key, by: holder)
         }
+        let part = reader.remainingByteCount > 0 ? try reader.readValuePart() : .whole
         let slot = KeySlot(of: key)
         // Looked up before the store: who ceases to be an owner in between may miss the newest write.
         let isOwner = replica.countsAsOwner(of: slot)
         let marks = replica.kinship.marks
         // The answer is stamped after that: whoever writes because of what it holds must not do so with an earlier stamp.
-        var answer = replica.answer(forKey: key, in: slot, readAt: now.wall)
+        let held = PartialAnswer(part, ofKey: key, in: slot, at: replica, countsAsRead: true, at: now.wall)
+        var answer = held.answer
         if answer.form?.metadata.isExtended == true,
             !rpc.links.capabilities(of: message.link).contains(.labels)
         {
@@ -88,7 +90,8 @@ struct ReadRouter {
         rpc.reply(kind: DataKind.readAnswer, to: message.header.request, on: message.link, at: now) {
             $0.write(answer)
             $0.write(ownerMark: isOwner)
-            if isOld { $0.write(marks: marks) }
+            if isOld || held.wholeByteCount != nil { $0.write(marks: isOld ? marks : []) }
+            if let byteCount = held.wholeByteCount { $0.writeCount(byteCount) }
         }
     }
 }

@@ -37,11 +37,11 @@ struct SingleRequest {
         _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) throws(OperationFailure) {
-        guard case .read(.owners(let level), _) = action else {
+        guard case .read(.owners(let level), let part) = action else {
             return try writes.begin(order(configuration), over: &rpc, at: now)
         }
         let query = ReadCoordinator.Query(
-            id: id, key: key, level: level, floor: options.floor, wantsNews: options.wantsNews,
+            id: id, key: key, level: level, part: part, floor: options.floor, wantsNews: options.wantsNews,
             trace: options.trace)
         let end = beganAt + configuration.readTimeout
         reads.begin(
