@@ -278,7 +278,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         into effects: inout DataPlaneEffects
     ) -> BegunOperation {
         if let (action, operand) = request.action(reading: part) {
-            var options = SingleRequest.Options(trace: trace)
+            var options = SingleRequest.Options(trace: trace, isWatched: replica.changeWatch.isWatching)
             if case .read(_, _, let floor) = request { options.floor = floor }
             if case .orderedRead(_, let watches) = request { options.watches = watches }
             let key = request.key
@@ -302,6 +302,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
     }
 
     /// The same for a request whose bytes are only lent; its answer is always a ``CompletedOperation``.
+    ///
+    /// The ``ChangeWatch`` may not hear of later changes of its key.
     package mutating func begin(
         _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named name: OperationID,
         at now: Moment,
@@ -346,11 +348,14 @@ package struct DataPlane: ~Copyable, LinkOwner {
                     }
                     options.wantsNews =
                         ticket != 0
-                        || replica.changeWatch.isWatching && !ownership.owns(request.fingerprint.slot)
+                        || options.isWatched && !ownership.owns(request.fingerprint.slot)
                 }
-            } else if _slowPath(rpc.spansZones), case .update(let rule, let concern) = request.action {
-                near = NearRoute.of(
-                    rule, concern, key: key, request.fingerprint, under: ownership, at: replica, now.wall)
+            } else {
+                options.wantsNews = options.isWatched
+                if _slowPath(rpc.spansZones), case .update(let rule, let concern) = request.action {
+                    near = NearRoute.of(
+                        rule, concern, key: key, request.fingerprint, under: ownership, at: replica, now.wall)
+                }
             }
             if let overload { throw overload }
         } catch {

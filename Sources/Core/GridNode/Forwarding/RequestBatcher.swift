@@ -111,7 +111,7 @@ struct RequestBatcher: ~Copyable {
         return true
     }
 
-    /// A batch has no ``OrderTerms``: nobody here may wait for news of the key, and no write of concern `local` may be overtaken.
+    /// A batch has no ``OrderTerms``: nobody here may wait for a change of the key, and no write of concern `local` may be overtaken.
     private func isEligible(
         _ request: KeyRequest, key: Span<UInt8>, operandByteCount: Int, isNear: Bool, at wall: WallTime
     )
@@ -137,7 +137,7 @@ struct RequestBatcher: ~Copyable {
                 operandByteCount <= replica.store.maximumValueByteCount(forKey: key)
             else { return false }
         }
-        return !replica.changeWatch.isWatching && (isNear || !replica.recentWrites.hasUnordered(at: wall))
+        return isNear || !replica.recentWrites.hasUnordered(at: wall)
     }
 
     /// Whether a write of concern `local` to the key may still be on its way to the primary, from here or from another owner, or so may a stand-in's.

@@ -17,6 +17,8 @@ struct SingleRequest {
         var watches = false
         /// See ``OrderTerms/wantsNews``.
         var wantsNews = false
+        /// Whether the ``ChangeWatch`` has to hear of the next change of the key.
+        var isWatched = false
 
         /// A batch asks for news only of a key that has a reservation in the near cache.
         func fitIntoBatch(withTicket hasTicket: Bool) -> Bool {

@@ -264,11 +264,18 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
     }
 
     private func dispatch(at now: WallTime) {
-        guard administration.trackedKeys.isInUse else {
-            return plane.perform(for: self) { session.takeRequests($0) }
+        let trackedKeys = administration.trackedKeys
+        guard trackedKeys.isInUse else { return plane.perform(for: self) { session.takeRequests($0) } }
+        let tracked = CacheRequest.copies { copy in
+            plane.perform(for: self) { begin in
+                session.takeRequests { request, key, operand, ticket in
+                    guard trackedKeys.concerns(key) else { return begin(request, key, operand, ticket) }
+                    copy(request, key, operand, ticket)
+                }
+            }
         }
-        for (request, part, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
-            administration.trackedKeys.note(request, at: now)
+        for (request, part, ticket) in tracked {
+            trackedKeys.note(request, at: now)
             plane.perform(request, part: part) { [self] answer in
                 note(CollectionOfOne(request), CollectionOfOne(answer))
                 receive(answer, for: ticket)

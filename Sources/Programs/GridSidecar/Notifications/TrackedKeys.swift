@@ -139,6 +139,11 @@ final class TrackedKeys: Sendable {
 
     // MARK: Requests
 
+    /// Whether a request for this key, of a client that tracks nothing itself, has to be noted.
+    func concerns(_ name: Span<UInt8>) -> Bool {
+        hasPrefixes.load(ordering: .relaxed) || table.contains(ChangeWatch.hash(of: name))
+    }
+
     /// Any client is about to read or write keys.
     func note(_ request: CacheRequest, at now: WallTime) {
         guard isInUse else { return }

@@ -48,6 +48,10 @@ final class TrackingTable: Sendable {
         }
     }
 
+    func contains(_ hash: UInt64) -> Bool {
+        count.load(ordering: .relaxed) > 0 && withSegment(of: hash) { $0[hash] != nil }
+    }
+
     /// Lets the registrations of a key end by `expiry`.
     func shorten(_ hash: UInt64, until expiry: WallTime) {
         withSegment(of: hash) { segment in
