@@ -522,6 +522,7 @@ package struct Node: ~Copyable, LinkOwner {
         if !new.hasSameHosts(as: replica.ownership) { checks.ownershipChanged(at: now.instant) }
         handoff.publish(
             new, hasLeft: departure?.isAnnounced == true, for: placer.restart, at: now, into: &effects)
+        if departure == nil, !membership.isHeldDown { handoff.hurryDisposal(at: now.instant) }
         tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
         tombstones.ownershipChanged(to: new, at: now.instant)
         links.flush(into: &effects.links)

@@ -15,7 +15,7 @@ import GridStore
 /// refused for lack of memory.
 struct Disposal: Sendable {
     /// How often it is looked whether the owners have everything.
-    private static let deliveryInterval = Duration.seconds(1)
+    private static let deliveryInterval = Duration.milliseconds(250)
     /// How long the store is left in peace between two steps towards its digests.
     private static let pause = Duration.milliseconds(5)
     /// How often it is looked whether the slots are gone.

@@ -33,6 +33,8 @@ struct Handoff: Sendable {
     private let configuration: NodeConfiguration
     private var phase = Phase.idle
     private var disposal: Disposal
+    /// Until when a member that leaves may be sending slots.
+    private var straysAreKeptUntil = Instant.zero
     private var rebalance = Rebalance()
     private var hasDiscardedAll = false
     private var poll = HandoffPoll(.none, at: .zero)
@@ -236,7 +238,17 @@ struct Handoff: Sendable {
 
     /// A member that leaves is sending slots which this node will own only when it has gone.
     mutating func keepStrays(until end: Instant) {
+        straysAreKeptUntil = end
         if let due = disposal.continuesAt { disposal.begin(at: max(due, end)) }
+    }
+
+    /// A node that is about to refuse writes drops the slots of others once they are delivered, and waits for no quiet time.
+    mutating func hurryDisposal(at now: Instant) {
+        let admission = Admission(of: replica.store)
+        guard admission.isSelective, admission.isNearlyFull(.zero), disposal.continuesAt == nil,
+            !replica.slots.drainingSlots.isEmpty, !replica.ownership.others.isEmpty
+        else { return }
+        disposal.begin(at: max(now + configuration.dataPlane.writeTimeout, straysAreKeptUntil))
     }
 
     /// Forgets what others own, once they have confirmed everything that this node had for them.

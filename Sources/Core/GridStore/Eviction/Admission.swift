@@ -49,7 +49,7 @@ package struct Admission {
     }
 
     /// Whether users would be refused after another sixteenth of the limit of the store, or of the key space.
-    func isNearlyFull(_ space: KeySpace) -> Bool {
+    package func isNearlyFull(_ space: KeySpace) -> Bool {
         !hasRoom(for: min(store.memory.limitInBytes, store.shared.keySpaces[limitOf: space]) / 16, in: space)
     }
 
