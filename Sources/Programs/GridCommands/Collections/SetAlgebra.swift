@@ -15,7 +15,7 @@ struct SetAlgebra: Sendable {
         case sum, minimum, maximum
     }
 
-    private typealias Members = [(member: [UInt8], score: Double)]
+    private typealias Members = SetOperands.Members
 
     var weights: [Double]
     var aggregate = Aggregate.sum
@@ -40,15 +40,20 @@ struct SetAlgebra: Sendable {
         }
     }
 
-    /// A set counts as a sorted set whose scores are 1; of the two operations for such a key, one finds the wrong kind.
-    private var listings: [CollectionOperation] {
-        [CollectionOperation(.list, of: .set)]
-            + (kind == .set ? [] : [CollectionOperation(.list, of: .sortedSet, .withValues)])
+    func reply(as reply: CollectionReply, to client: borrowing ClientState) -> CommandOutcome {
+        self.reply(as: reply, knowing: SetOperands(keys, of: kind, for: rule), to: client)
     }
 
-    func reply(as reply: CollectionReply, to client: borrowing ClientState) -> CommandOutcome {
-        .proceed(requests(for: client)) { answers, client throws(CommandError) in
-            let members = try combine(answers)
+    private func reply(
+        as reply: CollectionReply, knowing known: SetOperands, to client: borrowing ClientState
+    )
+        -> CommandOutcome
+    {
+        .proceed(known.requests(for: client)) { answers, client throws(CommandError) in
+            var operands = known
+            try operands.receive(answers)
+            guard operands.isComplete else { return self.reply(as: reply, knowing: operands, to: client) }
+            let members = combine(operands)
             var result = CollectionResult(number: Int64(min(members.count, limit)))
             for (member, score) in members where reply != .number {
                 result.append(member.span)
@@ -75,10 +80,17 @@ struct SetAlgebra: Sendable {
     func store(in target: [UInt8]) -> CommandOutcome {
         .rehearse(
             Rehearsal(of: keys + [target]) { workspace, client throws(CommandError) in
-                var answers: [CacheAnswer] = []
-                for request in requests(for: client) { answers.append(try workspace.require(request)) }
+                var operands = SetOperands(keys, of: kind, for: rule)
+                // Every round leaves less unknown.
+                while !operands.isComplete {
+                    var answers: [CacheAnswer] = []
+                    for request in operands.requests(for: client) {
+                        answers.append(try workspace.require(request))
+                    }
+                    try operands.receive(answers)
+                }
                 var filling = CollectionOperation(.put, of: kind)
-                for (member, score) in try combine(answers) {
+                for (member, score) in combine(operands) {
                     filling.append(member.span)
                     if kind == .sortedSet { filling.append(Score(score)) }
                 }
@@ -86,21 +98,13 @@ struct SetAlgebra: Sendable {
             })
     }
 
-    private func requests(for client: ClientState) -> [CacheRequest] {
-        keys.flatMap { key in listings.map { client.operate($0, on: key) } }
-    }
-
-    private func combine(_ answers: [CacheAnswer]) throws(CommandError) -> Members {
+    private func combine(_ operands: SetOperands) -> Members {
         var (members, places) = (Members(), [[UInt8]: (index: Int, count: Int)]())
-        let step = answers.count / keys.count
-        var sources = try keys.indices.map { number throws(CommandError) in
-            (
-                members: try Self.members(in: answers[number * step..<(number + 1) * step]),
-                weight: weights[number]
-            )
+        var sources = zip(operands.operands, weights).map {
+            (members: $0.members ?? [], count: $0.count, weight: $1)
         }
         // Sums depend on the order, and Redis begins with the smallest key.
-        if rule != .difference { sources.sort { $0.members.count < $1.members.count } }
+        if rule != .difference { sources.sort { $0.count < $1.count } }
         for (number, source) in sources.enumerated() {
             for (member, given) in source.members {
                 let product = given * source.weight
@@ -129,18 +133,6 @@ struct SetAlgebra: Sendable {
         case .sum: (left + right).zeroIfUndefined
         case .minimum: right < left ? right : left
         case .maximum: right > left ? right : left
-        }
-    }
-
-    /// The members of one key, from the answers to its ``listings``.
-    private static func members(in answers: ArraySlice<CacheAnswer>) throws(CommandError) -> Members {
-        let isPlain =
-            answers.count == 1 || answers[answers.startIndex].update.collection?.status != .wrongKind
-        let items = try answers[isPlain ? answers.startIndex : answers.endIndex - 1].collection.copiedItems
-        guard !isPlain else { return items.map { ($0, 1) } }
-        return stride(from: 0, to: items.count - 1, by: 2).map { index in
-            let bytes = items[index + 1]
-            return (items[index], Score(bytes: bytes.span)?.number ?? 0)
         }
     }
 }

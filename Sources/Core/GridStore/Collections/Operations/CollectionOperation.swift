@@ -13,7 +13,7 @@ package struct CollectionOperation: Sendable {
         case count = 0
         /// Tells the value of each item, or that it is no member.
         case get = 1
-        /// Tells all members, their values, or both.
+        /// Tells all members, their values, or both; only their number if `first` is positive and they are more.
         case list = 2
         /// Tells `first` random members, which may repeat if that is negative; `second` is the seed.
         case draw = 3

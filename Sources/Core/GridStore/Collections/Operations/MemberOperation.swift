@@ -23,6 +23,9 @@ struct MemberOperation {
     }
 
     func list(_ body: borrowing CollectionBody) -> CollectionResult {
+        guard run.head.first <= 0 || body.count <= run.head.first else {
+            return CollectionResult(number: Int64(body.count))
+        }
         var result = CollectionResult()
         result.items.reserveCapacity(body.header.elements.byteCount)
         body.forEachMember { tell($0, $1, in: &result) }
