@@ -197,4 +197,21 @@ struct DecodedValueTests {
         #expect((30_000...40_000).contains(statistics.decodedValueByteCount))
         #expect((15_000...20_000).contains(statistics.nearCacheByteCount))
     }
+
+    @Test("A value that takes much more memory than its encoding counts with that memory")
+    func sparseValues() async throws {
+        struct Sparse: Codable, Sendable {
+            var first, second, third, fourth, fifth, sixth: String?
+        }
+        let cluster = try TestCluster(memberCount: 1)
+        let lists = cluster[0].cache.namespace("lists", of: [Sparse].self)
+        let maps = cluster[0].cache.namespace("maps", of: [[String: Int]].self)
+
+        for _ in 0..<2 { _ = try await lists.get(1) { Array(repeating: Sparse(), count: 100) } }
+        let listByteCount = cluster[0].cache.statistics.decodedValueByteCount
+        for _ in 0..<2 { _ = try await maps.get(1) { Array(repeating: ["a": 1], count: 100) } }
+
+        #expect((9_600...20_000).contains(listByteCount))
+        #expect((10_000...20_000).contains(cluster[0].cache.statistics.decodedValueByteCount - listByteCount))
+    }
 }

@@ -113,9 +113,9 @@ struct LocalValues: ~Copyable, Sendable {
     ) rethrows -> Value {
         guard keeps(byteCount: bytes.count) else { return try decode(bytes) }
         let (values, fingerprint) = (replica.decodedValues, replica.fingerprint(of: name))
-        // What a value holds on the heap cannot be measured, so its encoded length stands in.
-        let byteCount = 32 + MemoryLayout<Value>.stride + bytes.count * 3 / 2
-        guard values.admits(fingerprint, byteCount: byteCount),
+        // The encoded length stands in for what reflection cannot see, and until the value is decoded.
+        let (boxByteCount, leastHeapByteCount) = (32 + MemoryLayout<Value>.stride, bytes.count * 3 / 2)
+        guard values.admits(fingerprint, byteCount: boxByteCount + leastHeapByteCount),
             let version = replica.version(holding: bytes, forKey: name, at: cache.wall)
         else { return try decode(bytes) }
         // Callers that have missed together decode once.
@@ -129,7 +129,7 @@ struct LocalValues: ~Copyable, Sendable {
         guard mayShare(value) else { return value }
         values.keep(
             DecodedValues.Value(Decoded(value), version: version, decoder: decoder.rawValue), of: fingerprint,
-            byteCount: byteCount)
+            byteCount: boxByteCount + max(leastHeapByteCount, HeapFootprint.byteCount(of: value)))
         if !mayHaveDecoded.load(ordering: .relaxed) { mayHaveDecoded.store(true, ordering: .relaxed) }
         return value
     }

@@ -44,6 +44,7 @@ package final class DecodedValues: Sendable {
     }
 
     package func keep(_ value: Value, of fingerprint: KeyFingerprint, byteCount: Int) {
+        guard byteCount <= values.maximumValueByteCount else { return }
         values.put(fingerprint.hash, byteCount: byteCount) { _ in value }
     }
 
