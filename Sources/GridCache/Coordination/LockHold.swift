@@ -1,5 +1,6 @@
 private import GridCollections
 private import GridDeterminism
+private import GridDriver
 private import GridReplication
 
 /// Runs a body under a lock: renews the lock beside it, cancels it when the lock is lost, and releases the lock.
@@ -45,7 +46,9 @@ final class LockHold: Sendable {
             // Added first, so that it inherits the caller's executor preference.
             group.addTask { try await self.runWhenGranted(body) }
             return try await withTaskExecutorPreference(entry.cache.lockExecutor) {
-                try await supervise(&group, under: acquire())
+                try await RequestUrgency.$isUrgent.withValue(true) {
+                    try await supervise(&group, under: acquire())
+                }
             }
         }
     }

@@ -1,4 +1,5 @@
 internal import GridDeterminism
+private import GridDriver
 internal import GridNode
 internal import GridReplication
 internal import GridStore
@@ -84,8 +85,9 @@ struct HeldLease: Sendable {
     private mutating func apply(isPatient: Bool = true, _ change: (Lease) -> EntryUpdate?) async -> Bool? {
         func perform(_ update: EntryUpdate) async -> UpdateResult? {
             let request = CacheRequest.update(update, concern: entries.writeConcern.core)
-            let answer =
+            let answer = await RequestUrgency.$isUrgent.withValue(true) {
                 isPatient ? await entries.performPatiently(request).answer : await cache.perform(request)
+            }
             return if case .updated(let result) = answer { result } else { nil }
         }
         for _ in 0..<Self.maximumAttemptCount {

@@ -68,7 +68,11 @@ package final class NodeDriver: Sendable {
             nearCache: configuration.node.nearCache,
             readsFromPrimary: configuration.node.readsFromPrimary)
         loops = EventLoopGroup(count: configuration.loopCount, name: "grid")
-        planes = loops.loops.map { PlaneDriver(on: $0) }
+        // A request has several copies on its way, and none of them counts against the memory limit.
+        let byteLimit = max(replica.store.memoryLimitInBytes / 32 / configuration.loopCount, 1 << 20)
+        planes = loops.loops.map { [dataPlane = configuration.node.dataPlane] in
+            PlaneDriver(on: $0, dataPlane, byteLimit: byteLimit)
+        }
         upkeep = UpkeepDriver(of: replica, planes: planes)
         control = ControlDriver(
             configuration, on: controlLoop, planes: planes, upkeep: upkeep, observer: observer)
@@ -149,8 +153,10 @@ package final class NodeDriver: Sendable {
             return completion(answer)
         }
         let plane = nextPlane()
-        let trace = TraceContext.ofTask
-        let isTaken = plane.loop.submit { plane.perform(request, tracedBy: trace, completion) }
+        let (trace, isUrgent) = (TraceContext.ofTask, RequestUrgency.isUrgent)
+        let isTaken = plane.loop.submit {
+            plane.perform(request, tracedBy: trace, isUrgent: isUrgent, completion)
+        }
         if !isTaken { completion(.failed(.shuttingDown)) }
     }
 

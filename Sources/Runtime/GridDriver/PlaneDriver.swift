@@ -21,6 +21,7 @@ package final class PlaneDriver: @unchecked Sendable {
     @safe @exclusivity(unchecked) private var isGathering = false
     /// The keys name the operations.
     @safe @exclusivity(unchecked) private var waiting = GenerationalTable<Waiter>()
+    private let gate: RequestGate
     private var waitingForSurveys:
         [SurveyID: (writes: Bool, completion: (Result<SurveyFindings, OperationFailure>) -> Void)] = [:]
 
@@ -30,6 +31,7 @@ package final class PlaneDriver: @unchecked Sendable {
         let receiver: any AnswerReceiver
         let ticket: Int
         let isUpdate: Bool
+        var charge: RequestGate.Charge?
     }
 
     private final class Completion: AnswerReceiver {
@@ -40,8 +42,12 @@ package final class PlaneDriver: @unchecked Sendable {
         func receive(_ answer: consuming CacheAnswer, for ticket: Int) { body(answer) }
     }
 
-    init(on loop: EventLoop) {
+    /// `byteLimit` is what large requests may have under way.
+    init(on loop: EventLoop, _ configuration: DataPlaneConfiguration, byteLimit: Int) {
         self.loop = loop
+        gate = RequestGate(
+            on: loop, timeout: min(configuration.readTimeout, configuration.writeTimeout),
+            byteLimit: byteLimit)
     }
 
     /// Begins on the loop's thread.
@@ -83,35 +89,55 @@ package final class PlaneDriver: @unchecked Sendable {
 
     /// Carries a request out, and calls `completion` on this thread: at once when this node can answer by itself.
     ///
-    /// Of a read the caller needs only `part`.
+    /// Of a read the caller needs only `part`. While the plane has enough under way, the request waits for its turn.
     package func perform(
         _ request: CacheRequest, part: ValuePart = .whole, tracedBy trace: TraceContext? = nil,
-        _ completion: @escaping (CacheAnswer) -> Void
+        isUrgent: Bool = false, _ completion: @escaping (CacheAnswer) -> Void
     ) {
-        begin(Waiter(receiver: Completion(completion), ticket: 0, isUpdate: request.isUpdate)) {
-            plane, id, now, effects in
+        var waiter = Waiter(receiver: Completion(completion), ticket: 0, isUpdate: request.isUpdate)
+        // A transaction may hold the locks that the requests under way are waiting for.
+        if driver != nil, !request.isTransaction {
+            if let lane = gate.obstacle(isUpdate: waiter.isUpdate, byteCount: request.byteCount) {
+                return gate.wait(in: lane, isUrgent: isUrgent) { [self] in
+                    perform(request, part: part, tracedBy: trace, isUrgent: isUrgent, completion)
+                }
+            }
+            waiter.charge = gate.charge(isUpdate: waiter.isUpdate, byteCount: request.byteCount)
+        }
+        begin(waiter) { plane, id, now, effects in
             plane.begin(request, part: part, tracedBy: trace, named: id, at: now, into: &effects)
         }
     }
 
-    /// Carries out the requests that `feed` hands over; `receiver` gets no answer before `feed` has returned.
-    package func perform(for receiver: any AnswerReceiver, _ feed: (RequestSink) -> Void) {
+    /// Carries out the requests that `feed` hands over; `source` gets no answer before `feed` has returned.
+    ///
+    /// `feed` asks before each request, and stops at the first refusal; ``RequestSource/resumeRequests()`` follows then.
+    package func perform(for source: any RequestSource, _ feed: (RequestPermit, RequestSink) -> Void) {
         guard let driver else {
             var tickets: [Int] = []
-            feed { _, _, _, ticket in tickets.append(ticket) }
-            for ticket in tickets { receiver.receive(.failed(.shuttingDown), for: ticket) }
+            feed({ _, _ in true }, { _, _, _, ticket in tickets.append(ticket) })
+            for ticket in tickets { source.receive(.failed(.shuttingDown), for: ticket) }
             return
         }
+        var obstacle: RequestGate.Lane?
+        let receiver: any AnswerReceiver = source
         driver.run(mayWait: isGathering) { plane, now, effects in
-            feed { request, key, operand, ticket in
-                let waiter = waiting.insert(
-                    Waiter(receiver: receiver, ticket: ticket, isUpdate: request.isUpdate))
-                plane.begin(
-                    request, key: key, operand: operand, named: OperationID(rawValue: waiter.rawValue),
-                    at: now,
-                    into: &effects)
-            }
+            feed(
+                { isUpdate, byteCount in
+                    obstacle = gate.obstacle(isUpdate: isUpdate, byteCount: byteCount)
+                    return obstacle == nil
+                },
+                { request, key, operand, ticket in
+                    let isUpdate = request.isUpdate
+                    let charge = gate.charge(isUpdate: isUpdate, byteCount: key.count + operand.count)
+                    let waiter = waiting.insert(
+                        Waiter(receiver: receiver, ticket: ticket, isUpdate: isUpdate, charge: charge))
+                    plane.begin(
+                        request, key: key, operand: operand, named: OperationID(rawValue: waiter.rawValue),
+                        at: now, into: &effects)
+                })
         }
+        if let obstacle { gate.wait(in: obstacle) { source.resumeRequests() } }
     }
 
     /// Reads what one owner holds of a key, and calls `completion` on this thread.
@@ -186,6 +212,7 @@ package final class PlaneDriver: @unchecked Sendable {
         for waiter in waiting.keys.compactMap({ waiting.remove($0) }) {
             waiter.receiver.receive(.failed(.interrupted(writes: waiter.isUpdate)), for: waiter.ticket)
         }
+        gate.close()
         let unansweredSurveys = waitingForSurveys
         waitingForSurveys.removeAll()
         for (writes, completion) in unansweredSurveys.values {
@@ -204,8 +231,24 @@ package final class PlaneDriver: @unchecked Sendable {
 
     private func complete(_ operation: OperationID, with answer: consuming CacheAnswer) {
         guard let waiter = waiting.remove(.init(rawValue: operation.rawValue)) else { return }
+        if let charge = waiter.charge {
+            let hasTimedOut = if case .failed(.timedOut) = answer { true } else { false }
+            gate.release(
+                charge, valueByteCount: waiter.isUpdate ? nil : answer.valueByteCount,
+                hasTimedOut: hasTimedOut)
+        }
         waiter.receiver.receive(answer, for: waiter.ticket)
     }
+}
+
+/// Has requests in a row, which a plane takes as it has room.
+package protocol RequestSource: AnswerReceiver {
+    /// The plane has room for the request that it has refused.
+    func resumeRequests()
+}
+
+extension CacheRequest {
+    fileprivate var isTransaction: Bool { if case .transaction = self { true } else { false } }
 }
 
 /// Takes the answers to requests, on the thread of the plane's loop.

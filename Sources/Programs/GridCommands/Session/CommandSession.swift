@@ -378,7 +378,18 @@ package struct CommandSession: ~Copyable {
     }
 
     /// Hands over the requests of a ``SessionStep/dispatch``; `begin` must not call the session.
-    package mutating func takeRequests(_ begin: RequestSink) { pipeline.takeRequests(begin) }
+    ///
+    /// After a request that is not permitted, the session ``isThrottled``.
+    package mutating func takeRequests(while permits: RequestPermit = { _, _ in true }, _ begin: RequestSink)
+    {
+        pipeline.takeRequests(while: permits, begin)
+    }
+
+    /// Whether the session begins no further commands, until its driver says otherwise.
+    package var isThrottled: Bool {
+        get { pipeline.isThrottled }
+        set { pipeline.isThrottled = newValue }
+    }
 
     /// Takes the answer to a request that was dispatched; returns whether to go on with ``next(at:using:)``.
     package mutating func resume(with answer: consuming CacheAnswer, for ticket: Int) -> Bool {

@@ -79,6 +79,8 @@ struct Pipeline: Sendable {
     private var scriptCount = 0
     /// Whether nothing may be added until the pipeline is empty.
     private var isClosed = false
+    /// Whether a request has been refused for now; nothing is begun or added meanwhile.
+    var isThrottled = false
     private var heldByteCount = 0
     /// What is still in the arrays of commands that have been replied to.
     private var removedByteCount = 0
@@ -95,7 +97,7 @@ struct Pipeline: Sendable {
     mutating func noteOutputSent() { hasAnsweredBurst = false }
 
     func hasRoom(forStepCount count: Int) -> Bool {
-        !isClosed && steps.count - firstStep + count <= Self.maximumStepCount
+        !isClosed && !isThrottled && steps.count - firstStep + count <= Self.maximumStepCount
             && heldByteCount < Self.maximumByteCount
     }
 
@@ -189,16 +191,20 @@ struct Pipeline: Sendable {
     /// Whether a request may be begun; it is then at the cursor.
     mutating func findRequest() -> Bool {
         while cursor < steps.count, steps[cursor].state != .ready { cursor += 1 }
-        guard cursor < steps.count else { return false }
+        guard cursor < steps.count, !isThrottled else { return false }
         guard !steps[cursor].isUpdate else { return true }
         let isFirst = isOfFirstCommand(cursor)
         return sentReadCount * valueByteCount + (isFirst ? 0 : heldByteCount) < Self.maximumByteCount
             || sentReadCount == 0 && isFirst
     }
 
-    /// Hands over all requests that may be begun.
-    mutating func takeRequests(_ begin: RequestSink) {
+    /// Hands over all requests that may be begun, as long as they are permitted.
+    mutating func takeRequests(while permits: RequestPermit, _ begin: RequestSink) {
         while findRequest() {
+            guard permits(steps[cursor].isUpdate, steps[cursor].key.count + steps[cursor].operand.count)
+            else {
+                return isThrottled = true
+            }
             steps[cursor].state = .sent
             let (step, offset) = (steps[cursor], removedTranscriptCount)
             if !step.isUpdate { sentReadCount += 1 }
@@ -320,7 +326,7 @@ struct Pipeline: Sendable {
         removedByteCount += byteCount
         (firstCommand, firstStep) = (firstCommand + 1, range.upperBound)
         if firstCommand == commands.count || firstStep >= Self.maximumStepCount
-            || removedByteCount > Self.maximumByteCount
+            || removedByteCount > max(heldByteCount, Self.maximumByteCount / 16)
         {
             compact()
         }

@@ -14,11 +14,11 @@ import GridTLS
 ///
 /// Three limits keep a client from filling the memory:
 /// - replies that the client does not read: see ``BacklogPolicy``;
-/// - requests behind one that is being carried out: nothing more is received;
+/// - requests behind one that is being carried out, or for which the plane has no room: nothing more is received;
 /// - one request or reply: the session's own limits.
 ///
 /// Confined to the thread of its loop. It lives as long as its stream is open.
-final class RESPConnection: AnswerReceiver, @unchecked Sendable {
+final class RESPConnection: RequestSource, @unchecked Sendable {
     // `@unchecked Sendable`: a reference may travel through the closures of administrative requests, but every use
     // happens on the loop's thread, as the stream checks.
     // What every request uses goes without checks for overlapping access: nothing that the session calls comes back here.
@@ -131,6 +131,11 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         if session.isPostponed, !isClosed { advance() }
     }
 
+    func resumeRequests() {
+        session.isThrottled = false
+        if !isClosed { advance() }
+    }
+
     private func closed() {
         stopServing()
         backlog.trim()
@@ -163,12 +168,13 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
     /// Cuts the client off if it was behind at the last look already, and has not come forward, or if it has been idle for too long.
     ///
     /// Behind is who has begun a request and sends hardly anything of the rest, and who has to authenticate and does not. A client
-    /// that has replies to read first is not.
+    /// that has replies to read first is not, nor is one that the node does not read from.
     func look() {
         let timeout = Duration.seconds(administration.idleTimeoutInSeconds.withLock { $0 })
         let isOver = progress.hasStalled(
             received: receivedByteCount, unread: stream.queuedByteCount,
-            isBehind: session.isWithinRequest && !backlog.hasUnreadReplies || session.isAnonymous,
+            isBehind: session.isWithinRequest && !backlog.hasUnreadReplies && !session.isThrottled
+                || session.isAnonymous,
             isIdle: timeout > .zero && !isMonitoring && session.idleTime(at: replica.wall) > timeout)
         if isOver { cutOff() } else { backlog.trimIfWorkedOff(waitingByteCount: session.bufferedByteCount) }
     }
@@ -265,10 +271,12 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
 
     private func dispatch(at now: WallTime) {
         let trackedKeys = administration.trackedKeys
-        guard trackedKeys.isInUse else { return plane.perform(for: self) { session.takeRequests($0) } }
+        guard trackedKeys.isInUse else {
+            return plane.perform(for: self) { session.takeRequests(while: $0, $1) }
+        }
         let tracked = CacheRequest.copies { copy in
-            plane.perform(for: self) { begin in
-                session.takeRequests { request, key, operand, ticket in
+            plane.perform(for: self) { permits, begin in
+                session.takeRequests(while: permits) { request, key, operand, ticket in
                     guard trackedKeys.concerns(key) else { return begin(request, key, operand, ticket) }
                     copy(request, key, operand, ticket)
                 }
@@ -430,8 +438,10 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         let mustPause =
             isAwaitingDrain
             ? backlog.exceedsLimit(waitingByteCount: session.bufferedByteCount)
-            : (session.isAwaitingAnswer || session.isPostponed)
-                && session.bufferedByteCount > inputHighWaterByteCount
+            : session.isThrottled
+                ? session.bufferedByteCount > 0
+                : (session.isAwaitingAnswer || session.isPostponed)
+                    && session.bufferedByteCount > inputHighWaterByteCount
         guard mustPause != isReadingPaused else { return }
         isReadingPaused = mustPause
         if mustPause { stream.pauseReading() } else { stream.resumeReading() }
