@@ -38,7 +38,11 @@ struct HorizonAgreement: Sendable {
     private let comparingTime: Duration
     /// When the next round begins, or `nil` before the node takes part.
     private(set) var nextRoundAt: Instant?
+    /// When that is unless the round is shortened.
+    private var fullRoundEndsAt = Instant.zero
     private var heard: (placement: UInt64, stamp: HybridTimestamp)?
+    /// The latest placement under which a stamp was heard.
+    private var agreedPlacement: UInt64?
     /// What the members have told the first one, by their index.
     private var reports: [Progress?] = []
 
@@ -47,7 +51,13 @@ struct HorizonAgreement: Sendable {
     }
 
     mutating func beginRound(among memberCount: Int, at now: Instant) {
-        nextRoundAt = now + Self.interval * (1 + memberCount / Self.membersForInterval)
+        fullRoundEndsAt = now + Self.interval * (1 + memberCount / Self.membersForInterval)
+        nextRoundAt = fullRoundEndsAt
+    }
+
+    /// Shortens the round while nothing has been heard under this placement: the first agreement takes half a dozen rounds.
+    mutating func hurry(placedAs placement: UInt64, at now: Instant) {
+        if agreedPlacement != placement { nextRoundAt = now + fullRoundEndsAt.elapsed(since: now) / 5 }
     }
 
     /// The stamp that was heard in the round before, if the slots have not been placed anew since.
@@ -57,7 +67,8 @@ struct HorizonAgreement: Sendable {
     }
 
     mutating func hear(_ stamp: HybridTimestamp, placedAs placement: UInt64) {
-        heard = (placement, stamp)
+        (heard, agreedPlacement) = ((placement, stamp), placement)
+        if nextRoundAt != nil { nextRoundAt = fullRoundEndsAt }
     }
 
     /// Takes a report, as the first member does; returns the stamp up to which all writes of all members have arrived, if that is

@@ -14,6 +14,9 @@ import GridWire
 /// when this node was apart for too long, as the ``Lineage`` tells, or could not hand them over, as ``FormerSlots`` does.
 /// See <doc:Tombstones>.
 struct TombstoneGC: Sendable {
+    /// For how long after a placement the rounds of the ``HorizonAgreement`` may be short.
+    private static let hurriedTime = Duration.seconds(40)
+
     /// How often the node gave up old entries, because it had been apart from others for longer than deletions are remembered.
     private(set) var separationCount: UInt64 = 0
 
@@ -89,10 +92,11 @@ struct TombstoneGC: Sendable {
         progress.placedAt = ownership.isGuest ? .zero : max(progress.placedAt, handoff.settledAt)
         if isRepaired {
             progress.comparedSince = checks.review(ownership, of: replica, at: now.wall)
-            // Other members have settled at about the same time.
-            let due = checks.outboxes(
-                checkedBefore: progress.placedAt.wall + HorizonAgreement.checkMargin * 2)
+            // Other members have settled at about the same time, and an earlier check would not count.
+            let start = progress.placedAt.wall + HorizonAgreement.checkMargin * 2
+            let due = start <= now.wall ? checks.outboxes(checkedBefore: start) : []
             effects.wokenOutboxes += due.filter { $0.requestCheck() == .wakesFlusher }
+            if now.wall < start + Self.hurriedTime { horizon.hurry(placedAs: placement, at: now.instant) }
         }
         guard local != 0 else {
             if let stamp = horizon.receive(progress, from: 0, of: ownership.table.members.count) {
