@@ -68,6 +68,29 @@ struct DataPlaneReadTests {
         #expect(cluster.text(cluster.answer(to: operation, at: 2)) == (isRenewed ? "v" : "missing"))
     }
 
+    @Test(
+        "A read that asks several owners fetches only its part, and repairs nobody with that",
+        arguments: [ReadLevel.one, .all], 1...2)
+    func part(level: ReadLevel, reader: Int) {
+        let cluster = PlaneCluster { $0.batchesRequests = false }
+        let (key, tail) = (cluster.key(ownedBy: [0, 1]), (0..<20_000).map(String.init).joined())
+        cluster.plant("start" + tail, key, at: 0)
+        cluster.plant((level == .one ? "start" : "older") + tail, key, at: 1, age: .seconds(1))
+        var byteCount = 0
+        cluster.wire.onWritten = { byteCount += $1.count }
+
+        let operation = cluster.wire.run(reader) {
+            $0.begin(.read(key: key, level: level), part: ValuePart(start: 1, end: 3), at: $1, into: &$2)
+        }
+        cluster.wire.advance(by: .milliseconds(10))
+
+        let answer = cluster.answer(to: operation, at: reader)
+        #expect(cluster.text(answer) == "tar")
+        if case .found(let entry) = answer { #expect(entry.wholeByteCount == 5 + tail.count) }
+        #expect(byteCount < 2_000)
+        #expect(cluster.held(key, at: 1)?.count == 5 + tail.count)
+    }
+
     @Test("An expired entry is missing everywhere")
     func expired() {
         let cluster = PlaneCluster()

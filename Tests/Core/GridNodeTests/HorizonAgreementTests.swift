@@ -35,6 +35,19 @@ struct HorizonAgreementTests {
         #expect(horizon.receive(progress(107), from: 1, of: 2) == stamp(106))
     }
 
+    @Test("Rounds are short until the first agreement, and what was heard waits for a full round")
+    func hurry() {
+        var horizon = HorizonAgreement(comparingTime: .zero)
+        horizon.beginRound(among: 3, at: .zero)
+        horizon.hurry(placedAs: 7, at: .zero)
+        #expect(horizon.nextRoundAt == .zero + .seconds(1))
+
+        horizon.hear(stamp(5), placedAs: 7)
+        horizon.hurry(placedAs: 7, at: .zero)
+
+        #expect(horizon.nextRoundAt == .zero + .seconds(5))
+    }
+
     @Test("What was said under another placement does not count")
     func placements() {
         var horizon = HorizonAgreement(comparingTime: .zero)

@@ -125,6 +125,25 @@ struct EvictionTests {
         store.checkInvariants()
     }
 
+    @Test("After a flush no key counts as possibly evicted, until a later entry is evicted")
+    func flushEndsLosses() throws {
+        let store = makeStore(memoryLimitInBytes: 1 << 20, shardCount: 1)
+        let (key, other) = (bytes("key"), bytes("other"))
+        func evictOther(at number: Version) throws {
+            try store.put([1], other, number)
+            store.evict(other.span, upTo: number)
+        }
+        var mayHaveEvicted: Bool { EvictedEntries.mayInclude(key.span, in: KeySlot(of: key.span), of: store) }
+        try evictOther(at: version(1))
+        #expect(mayHaveEvicted)
+
+        _ = store.raise(FlushFences(flushing: nil, upTo: version(2).timestamp))
+        #expect(!mayHaveEvicted)
+
+        try evictOther(at: version(3))
+        #expect(mayHaveEvicted)
+    }
+
     @Test("A key that is written again soon after it had to go is counted, and stays")
     func returningKey() throws {
         let store = makeStore(memoryLimitInBytes: 1 << 20, shardCount: 1)

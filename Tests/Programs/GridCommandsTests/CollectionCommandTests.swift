@@ -123,6 +123,39 @@ struct CollectionCommandTests {
             ])
     }
 
+    @Test(
+        "Intersections and differences are right whichever keys are too large to be listed",
+        arguments: [3, 300], [400, 700])
+    func largeOperands(smallCount: Int, largeCount: Int) {
+        client.fill(count: largeCount)
+        client.command("SADD few other " + (0..<smallCount).map { "m\($0)" }.joined(separator: " "))
+        client.command("SET text v")
+        let (common, sum) = (":\(smallCount)\r\n", "$1\r\n5\r\n")
+
+        #expect(client.command("SINTERCARD 2 s few") == common)
+        #expect(client.command("SINTERCARD 2 s s") == ":\(largeCount)\r\n")
+        #expect(client.command("SINTERCARD 2 s absent") == ":0\r\n")
+        #expect(client.command("SDIFF few s") == "*1\r\n$5\r\nother\r\n")
+        #expect(client.command("SDIFFSTORE t s few") == ":\(largeCount - smallCount)\r\n")
+        #expect(client.command("ZINTERSTORE t 3 z few s WEIGHTS 1 1 2") == common)
+        #expect(client.command("ZSCORE t m2") == sum)
+        #expect(client.evaluate("return #redis.call('zinter', 2, 'z', 'few')", "z", "few") == common)
+        #expect(
+            ["SINTER few z", "ZINTER 2 z text"].map(client.command).allSatisfy { $0.hasPrefix("-WRONGTYPE") })
+    }
+
+    @Test("An intersection asks a large set only for the members of the small one")
+    func smallIntersection() {
+        client.fill(count: 2_000)
+        client.command("SADD few m1 other")
+        var requestCount = 0
+        client.interference = { _ in requestCount += 1 }
+
+        #expect(client.command("SINTER s few") == "*1\r\n$2\r\nm1\r\n")
+        // Two short listings, and the lookup.
+        #expect(requestCount == 3)
+    }
+
     @Test("A script runs again when somebody changes its collection meanwhile", arguments: sizes, 2...3)
     func conflict(count: Int, requestNumber: Int) {
         client.fill(count: count)
