@@ -63,10 +63,9 @@ package struct RESPParser: Sendable {
 
     /// Adds bytes in the order in which they were received.
     package mutating func receive(_ bytes: Span<UInt8>) {
-        if !holdsRequest {
-            releaseRequest()
-            discardReleased()
-        }
+        if !holdsRequest { releaseRequest() }
+        // Also behind a held request, or the buffer of a client whose pipeline is always full would never shrink.
+        discardReleased()
         request.buffer.append(copying: bytes)
     }
 
