@@ -304,3 +304,6 @@ runs:
   - scenario: Simulator/regressions/random-853737.json
     seed: 853737
     cause: a read from the primary waited for local writes to its key that were made after it had begun
+  - scenario: Simulator/regressions/random-854427.json
+    seed: 854427
+    cause: a read repair named a tombstone that its sender had forgotten, so an older tombstone was sent in its place

@@ -31,11 +31,16 @@ struct ReadRepair: Sendable {
         if isLocal {
             _ = replica.merge(key: key.span, metadata: form.metadata, stored: form.bytes.span, at: now.wall)
         }
+        // An outbox would take a deletion that this node has forgotten for an evicted change.
+        let isHeld =
+            isLocal
+            && (form.metadata.isLive(at: now.wall)
+                || !replica.store.mayHaveForgottenDeletion(of: form.metadata.version, at: now.wall))
         var count: UInt64 = 0
         for node in stale where owners.contains(node) && budget.take(at: now.instant) {
             guard let outbox = read.ownership.outboxes[Int(node)] else { continue }
             let admission =
-                isLocal
+                isHeld
                 ? outbox.enqueue(key.span, in: read.slot, version: form.metadata.version, isRepetition: true)
                 : outbox.enqueue(key, in: read.slot, carrying: form, isRepetition: true)
             effects.wake(outbox, after: admission)
