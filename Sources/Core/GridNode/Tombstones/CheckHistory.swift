@@ -6,8 +6,9 @@ import GridVersioning
 
 /// Tells since when this node has compared its copies with those of the other owners, so that none lacks a deletion from before.
 ///
-/// A check counts once its repairs have been delivered and no slot is suspected any more. It takes two: a repair may give an owner an
-/// outdated value after its check with the one that has the tombstone.
+/// A check counts once its repairs have been delivered and no change is missed any more. It takes two: a repair may give an owner an
+/// outdated value after its check with the one that has the tombstone. Each check includes the slots that were suspected before it. Later
+/// suspicions do not count against it, since full nodes under load nearly always have some.
 struct CheckHistory: Sendable {
     private struct Peer: Sendable {
         let outbox: Outbox
@@ -34,7 +35,7 @@ struct CheckHistory: Sendable {
         where outbox.needsCheck && !peers.contains(where: { $0.outbox === outbox }) {
             peers.append(Peer(outbox: outbox))
         }
-        for index in peers.indices where !peers[index].outbox.needsCheck {
+        for index in peers.indices where peers[index].outbox.missed.slots.isEmpty {
             let checkedAt = peers[index].outbox.checkedAt(asOf: now, replica.directWrites)
             guard checkedAt > peers[index].latestCheck else { continue }
             (peers[index].formerCheck, peers[index].latestCheck) = (peers[index].latestCheck, checkedAt)
