@@ -69,6 +69,14 @@ package struct RESPParser: Sendable {
         request.buffer.append(copying: bytes)
     }
 
+    /// Gives back the room that a long request has left in the buffer.
+    mutating func releaseMemory() {
+        discardReleased()
+        guard request.buffer.capacity > max(128 << 10, 2 * request.buffer.count) else { return }
+        let buffer = request.buffer
+        request.buffer = [UInt8](copying: buffer.span)
+    }
+
     /// Has ``nextRequest()`` find the same request once more, which stays valid until then.
     mutating func holdRequest() { holdsRequest = true }
 

@@ -391,6 +391,12 @@ package struct CommandSession: ~Copyable {
         set { pipeline.isThrottled = newValue }
     }
 
+    /// Shrinks the buffers of a session that has to wait.
+    package mutating func releaseMemory() {
+        parser.releaseMemory()
+        pipeline.releaseMemory()
+    }
+
     /// Takes the answer to a request that was dispatched; returns whether to go on with ``next(at:using:)``.
     package mutating func resume(with answer: consuming CacheAnswer, for ticket: Int) -> Bool {
         client.writes.note(answer)

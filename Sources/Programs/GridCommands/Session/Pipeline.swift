@@ -61,6 +61,8 @@ struct Pipeline: Sendable {
     /// The requests of the commands as they were received: the steps borrow their bytes from it, and so does the slow log.
     private var transcript = ByteBuffer()
     private var firstByte = 0
+    /// How long the transcript has been since its memory was last released.
+    private var peakByteCount = 0
     /// How many bytes have been removed from the front of the transcript.
     private var removedTranscriptCount = 0
     /// Where the command that is being added begins in the transcript, and its first step.
@@ -170,6 +172,7 @@ struct Pipeline: Sendable {
         at now: WallTime
     ) {
         let keptByteCount = transcript.count - adding.byte
+        peakByteCount = max(peakByteCount, transcript.count)
         // The other half is on its way to the primary.
         heldByteCount += 2 * keptByteCount
         if case nil = reply { scriptCount += 1 }
@@ -367,6 +370,15 @@ struct Pipeline: Sendable {
         }
         steps[firstStep].state = .takenOver
         return rest
+    }
+
+    /// Gives back the room that long requests have left in the transcript.
+    mutating func releaseMemory() {
+        guard peakByteCount - (transcript.count - firstByte) >= 128 << 10 else { return }
+        compact()
+        var exact = ByteBuffer()
+        exact.append(copying: transcript.span)
+        (transcript, peakByteCount) = (exact, exact.count)
     }
 
     /// Frees what has been replied to; an idle client keeps little memory.

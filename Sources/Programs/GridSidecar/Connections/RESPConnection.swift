@@ -435,6 +435,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
 
     /// Leaves further input in the kernel while enough of it waits here.
     private func adjustReading() {
+        if session.isThrottled { session.releaseMemory() }
         let mustPause =
             isAwaitingDrain
             ? backlog.exceedsLimit(waitingByteCount: session.bufferedByteCount)
