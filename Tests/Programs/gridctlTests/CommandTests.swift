@@ -90,7 +90,7 @@ struct CommandTests {
 
     private static let choices =
         "commands: status, members, ring, stats, hotkeys, key, top, watch, record, bench, safe-to-stop, drain, resume, leave, "
-        + "invalidate, clear, import, log-level, snapshot, pki, completion, manual, help, version"
+        + "forget, invalidate, clear, import, log-level, snapshot, pki, completion, manual, help, version"
 
     @Test(
         "Wrong arguments are named",
