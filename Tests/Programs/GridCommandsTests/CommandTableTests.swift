@@ -12,6 +12,7 @@ private let recordedSpecifications = [
     "cluster|slots 2 [stale] 0 0 0 [@slow]",
     "cluster|shards 2 [stale] 0 0 0 [@slow]",
     "cluster|info 2 [stale] 0 0 0 [@slow]",
+    "cluster|countkeysinslot 3 [stale] 0 0 0 [@slow]",
     "cluster|keyslot 3 [stale] 0 0 0 [@slow]",
     "readonly 1 [loading stale fast] 0 0 0 [@fast @connection]",
     "readwrite 1 [loading stale fast] 0 0 0 [@fast @connection]",

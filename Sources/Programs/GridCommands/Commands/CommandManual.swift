@@ -286,6 +286,7 @@ struct CommandManual {
         # cluster
         asking: Accepted, without effect.
         cluster: Cluster topology commands.
+        cluster|countkeysinslot slot: Returns the number of keys in a slot.
         cluster|info: Returns the state of the cluster.
         cluster|keyslot key: Returns the slot of a key.
         cluster|myid: Returns this node's ID.

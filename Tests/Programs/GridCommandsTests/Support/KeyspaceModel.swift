@@ -27,6 +27,8 @@ struct KeyspaceModel {
         case .count: return SurveyFindings(keyCount: keys.count)
         case .draw(let number):
             return SurveyFindings(keys: keys.isEmpty ? [] : [keys[Int(number % UInt64(keys.count))]])
+        case .share(.count, let shared?):
+            return SurveyFindings(keyCount: keys.count { shared.contains(KeySlot(of: $0.span)) })
         case .share(let whole, _): return findings(whole, at: now)
         case .member, .custody, .snapshots, .invalidate, .changes, .delivery, .visibility:
             return SurveyFindings()
