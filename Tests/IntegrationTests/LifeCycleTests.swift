@@ -172,7 +172,9 @@ extension GridcachedTests {
             try await second.waitFor("node.ready", "members=2")
 
             let isSafe = try await eventuallySafe(second)
-            #expect(isSafe == "safe to stop 'beta': 1 other members keep 1 replicas of each key\n")
+            #expect(
+                isSafe == "safe to stop 'beta': 1 other members keep 1 replicas of each key\n"
+                    + "the handoff will take about 1 s\n")
             #expect(try await gridctl("drain", "--wait", "1", at: second).contains("0 Redis clients"))
             #expect(try await gridctl("status", at: second).contains("Ready     no: the node is drained"))
             _ = try await gridctl("resume", at: second)
