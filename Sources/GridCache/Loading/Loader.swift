@@ -1,4 +1,5 @@
 internal import GridDeterminism
+private import GridDriver
 internal import GridNode
 internal import GridReplication
 internal import GridStore
@@ -117,6 +118,7 @@ final class Loader: Sendable {
     private func claim(_ index: Int, unless settle: (FoundEntry, WallTime) -> Caller.Outcome?) async -> Reply
     {
         var wall = cache.wall
+        let lateAt = wall + options.leaseDuration / 2
         var claim = LeaseClaim(
             of: keys[index], tags: tags, staleWindow: options.staleWindow, for: options.leaseDuration,
             at: cache.replica, wall: wall)
@@ -133,7 +135,13 @@ final class Loader: Sendable {
                     return outcome != nil
                 }
             case .found(let entry): return outcome.map { .settled($0, entry) } ?? .free
-            case .granted(let lease): return .granted(lease)
+            case .granted(let lease):
+                guard wall >= lateAt, !RequestUrgency.isUrgent else { return .granted(lease) }
+                // The claim has waited behind a backlog, and the lease might end before its first renewal.
+                return await RequestUrgency.$isUrgent.withValue(true) {
+                    _ = await cache.perform(.update(lease.release, concern: .one))
+                    return await self.claim(index, unless: settle)
+                }
             case .busy(let limit): return .busy(for: limit)
             case .failed: return .unreachable
             }
