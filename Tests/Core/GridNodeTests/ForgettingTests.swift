@@ -57,6 +57,20 @@ struct ForgettingTests {
         #expect(ids[0].count == 3 && ids.allSatisfy { $0 == ids[0] } && !ids[0].contains(identity(2).node))
     }
 
+    @Test("A member that was cut off together with the forgotten one keeps its entries")
+    func bystander() throws {
+        let cluster = try divided()
+
+        let result = cluster.wire.run(2) { $0.forget(memberNamed: identity(1).node.name, at: $1, into: &$2) }
+        cluster.wire.advance(by: .seconds(40))
+        for station in cluster.wire.stations { station.unreachable = [] }
+        cluster.wire.advance(by: .seconds(60))
+
+        let ids = cluster.replicas[2].ownership.table.members.map(\.id)
+        #expect(result == .done && ids.count == 3)
+        #expect(ids.contains(identity(0).node) && !ids.contains(identity(1).node))
+    }
+
     @Test("Nothing is taken that it sends before it knows")
     func entries() {
         let cluster = PlaneCluster(2)

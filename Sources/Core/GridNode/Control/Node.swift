@@ -245,7 +245,9 @@ package struct Node: ~Copyable, LinkOwner {
         guard members.allSatisfy({ !$0.state.isLive || $0.capabilities.contains(.forgetting) }) else {
             return .unsupported
         }
-        noteForgotten([.init(member: member, at: replica.followClock(at: now))], at: now, into: &effects)
+        let wall = replica.followClock(at: now)
+        let awaited = tombstones.missingMembers(at: wall).filter { $0 != member }
+        noteForgotten([.init(member: member, at: wall, awaited: awaited)], at: now, into: &effects)
         return .done
     }
 
@@ -261,6 +263,7 @@ package struct Node: ~Copyable, LinkOwner {
         let isTainted = news.contains {
             $0.member == id
                 || ownership.table.index(of: $0.member) != nil && $0.at + Self.forgettingTime < now.wall
+                    && !$0.awaited.contains(id)
         }
         guard isTainted else { return }
         handoff.beginAnew(at: now, into: &effects)

@@ -9,7 +9,12 @@ import Synchronization
 /// Such a process may hold values whose deletions are forgotten. So it is given no slots, and nothing that it sends is taken. If it hears
 /// of that, it discards its entries and goes on under a new epoch.
 final class ForgottenMembers: Sendable {
-    typealias Loss = MissingMembers.Loss
+    struct Loss: Sendable {
+        let member: NodeID
+        let at: WallTime
+        /// The members that were missing then, too; tombstones are still kept for them, so what they hold does no harm.
+        var awaited: [NodeID] = []
+    }
 
     private static let capacity = 1_024
 
@@ -41,10 +46,28 @@ final class ForgottenMembers: Sendable {
         }
     }
 
-    func write(into writer: inout WireWriter) { writer.write(losses.withLock { $0 }) }
+    func write(into writer: inout WireWriter) {
+        let losses = losses.withLock { $0 }
+        writer.writeCount(losses.count)
+        for loss in losses {
+            writer.write(loss.member)
+            writer.write(loss.at.milliseconds)
+            writer.writeCount(loss.awaited.count)
+            for member in loss.awaited { writer.write(member) }
+        }
+    }
 
     static func read(from reader: inout WireReader) throws(WireError) -> [Loss] {
-        try reader.readLosses(maximumCount: capacity)
+        var losses: [Loss] = []
+        for _ in 0..<(try reader.readCount(of: "forgotten members", maximum: capacity)) {
+            var loss = Loss(
+                member: try reader.readNodeID(), at: WallTime(milliseconds: try reader.readUInt64()))
+            for _ in 0..<(try reader.readCount(of: "missing members", maximum: MissingMembers.toldCount)) {
+                loss.awaited.append(try reader.readNodeID())
+            }
+            losses.append(loss)
+        }
+        return losses
     }
 }
 

@@ -70,11 +70,9 @@ extension WireWriter {
 
 extension WireReader {
     @_lifetime(self: copy self)
-    mutating func readLosses(maximumCount: Int = MissingMembers.toldCount) throws(WireError)
-        -> [MissingMembers.Loss]
-    {
+    mutating func readLosses() throws(WireError) -> [MissingMembers.Loss] {
         var losses: [MissingMembers.Loss] = []
-        for _ in 0..<(try readCount(of: "missing members", maximum: maximumCount)) {
+        for _ in 0..<(try readCount(of: "missing members", maximum: MissingMembers.toldCount)) {
             losses.append(.init(member: try readNodeID(), at: WallTime(milliseconds: try readUInt64())))
         }
         return losses

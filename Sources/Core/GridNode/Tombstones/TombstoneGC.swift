@@ -50,6 +50,9 @@ struct TombstoneGC: Sendable {
     /// The process of that name which has failed and is still waited for.
     func missingMember(named name: String) -> NodeID? { missing.member(named: name) }
 
+    /// The latest of the failed processes that tombstones are kept for.
+    func missingMembers(at wall: WallTime) -> [NodeID] { missing.latest(at: wall).map(\.member) }
+
     mutating func ownershipChanged(to ownership: Ownership, at now: Instant) {
         if horizon.nextRoundAt == nil { horizon.beginRound(among: ownership.table.members.count, at: now) }
     }
