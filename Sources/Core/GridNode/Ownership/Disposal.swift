@@ -39,6 +39,8 @@ struct Disposal: Sendable {
 
     init(upkeep: Upkeep) { self.upkeep = upkeep }
 
+    var hasOffered: Bool { slots != nil }
+
     /// Begins at `start`: when no change is under way any more that was accepted while other slots were owned.
     mutating func begin(at start: Instant) {
         cancel()

@@ -263,6 +263,8 @@ struct Handoff: Sendable {
         guard !disposal.awaitsHandoff(through: outboxes, at: now.instant) else { return }
         let ownership = replica.ownership
         let suspected = replica.slots.drainingSlots
+        // The offer covers the strays so far; if their note stayed, slots that were dropped would grow overdue.
+        if !disposal.hasOffered { _ = replica.slots.takeStrayNote() }
         if let slots = disposal.takeSlotsToOffer(from: replica.store, except: ownership.localSlots, at: now) {
             replica.slots.disposed(of: suspected.subtracting(slots))
             replica.slots.forgetReliance()
