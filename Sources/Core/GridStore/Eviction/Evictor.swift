@@ -474,7 +474,9 @@ struct Evictor {
     private func entry(of newcomer: Probation.Newcomer, _ table: inout EntryTable) -> Entry? {
         guard table.arena.isPlace(newcomer.reference) else { return nil }
         let entry = table.arena.entry(at: newcomer.reference)
-        guard entry.marks.intersection([.held, .newcomer, .unqueued]) == [.held, .newcomer] else { return nil }
+        guard entry.marks.isSuperset(of: [.held, .newcomer]), !entry.marks.contains(.unqueued) else {
+            return nil
+        }
         return UInt32(truncatingIfNeeded: table.fingerprint(of: entry).hash) == newcomer.keyHash ? entry : nil
     }
 
