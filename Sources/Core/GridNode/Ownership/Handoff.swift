@@ -59,6 +59,12 @@ struct Handoff: Sendable {
     /// Whether there may be entries here of slots that others own, if there are others.
     var mayHoldStrays: Bool { !disposal.looksForStrays || replica.slots.holdsStrays }
 
+    /// The slots in which that may be so, among those of others.
+    func strays(among others: SlotSet) -> SlotSet {
+        guard disposal.looksForStrays else { return others }
+        return replica.slots.holdsStrays ? others.intersection(replica.slots.drainingSlots) : SlotSet()
+    }
+
     /// Publishes a new ownership, and hands the new owners what they need from this node.
     ///
     /// One that `hasLeft` hands over no more slots: it is not told of their changes, so what it holds may be outdated.

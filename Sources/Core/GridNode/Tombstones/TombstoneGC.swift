@@ -244,11 +244,9 @@ struct TombstoneGC: Sendable {
             formerSlots.clear(replica.slots.settled(among: owned))
         }
         if !isOutnumbered { formerSlots.postpone(owned, at: time) }
-        if !outboxes.isEmpty, handoff.mayHoldStrays {
-            formerSlots.doubt(others, at: time)
-        } else {
-            formerSlots.clear(others)
-        }
+        let doubted = outboxes.isEmpty ? SlotSet() : handoff.strays(among: others)
+        formerSlots.clear(others.subtracting(doubted))
+        formerSlots.doubt(doubted, at: time)
         let overdue = formerSlots.takeOverdue(owning: owned, at: time)
         guard !overdue.isEmpty, lineage.hasDeletions else { return }
         replica.store.removeAll(in: overdue, stampedBefore: bound)
