@@ -61,10 +61,11 @@ final class SessionClient {
             switch session.next(at: now, using: replica) {
             case .dispatch:
                 guard let pair else { throw CommandProblem(message: "a request was not answered at once") }
-                session.takeRequests { request, key, operand, ticket in
+                session.offerRequests { request, key, operand, ticket in
                     pair.begin(
                         request, key: key, operand: operand, named: OperationID(rawValue: UInt64(ticket)))
                     pendingCount += 1
+                    return true
                 }
             case .needsInput:
                 guard pendingCount > 0 else { return }

@@ -111,31 +111,33 @@ package final class PlaneDriver: @unchecked Sendable {
 
     /// Carries out the requests that `feed` hands over; `source` gets no answer before `feed` has returned.
     ///
-    /// `feed` asks before each request, and stops at the first refusal; ``RequestSource/resumeRequests()`` follows then.
-    package func perform(for source: any RequestSource, _ feed: (RequestPermit, RequestSink) -> Void) {
+    /// `feed` stops at the first refusal; ``RequestSource/resumeRequests()`` follows then.
+    package func perform(for source: any RequestSource, _ feed: (RequestOffer) -> Void) {
         guard let driver else {
             var tickets: [Int] = []
-            feed({ _, _ in true }, { _, _, _, ticket in tickets.append(ticket) })
+            feed { _, _, _, ticket in
+                tickets.append(ticket)
+                return true
+            }
             for ticket in tickets { source.receive(.failed(.shuttingDown), for: ticket) }
             return
         }
         var obstacle: RequestGate.Lane?
         let receiver: any AnswerReceiver = source
         driver.run(mayWait: isGathering) { plane, now, effects in
-            feed(
-                { isUpdate, byteCount in
-                    obstacle = gate.obstacle(isUpdate: isUpdate, byteCount: byteCount)
-                    return obstacle == nil
-                },
-                { request, key, operand, ticket in
-                    let isUpdate = request.isUpdate
-                    let charge = gate.charge(isUpdate: isUpdate, byteCount: key.count + operand.count)
-                    let waiter = waiting.insert(
-                        Waiter(receiver: receiver, ticket: ticket, isUpdate: isUpdate, charge: charge))
-                    plane.begin(
-                        request, key: key, operand: operand, named: OperationID(rawValue: waiter.rawValue),
-                        at: now, into: &effects)
-                })
+            feed { request, key, operand, ticket in
+                let (isUpdate, byteCount) = (request.isUpdate, key.count + operand.count)
+                obstacle = gate.obstacle(isUpdate: isUpdate, byteCount: byteCount)
+                guard obstacle == nil else { return false }
+                let charge = gate.charge(isUpdate: isUpdate, byteCount: byteCount)
+                let waiter = waiting.insert(
+                    Waiter(receiver: receiver, ticket: ticket, isUpdate: isUpdate, charge: charge))
+                plane.begin(
+                    request, key: key, operand: operand, named: OperationID(rawValue: waiter.rawValue),
+                    at: now,
+                    into: &effects)
+                return true
+            }
         }
         if let obstacle { gate.wait(in: obstacle) { source.resumeRequests() } }
     }

@@ -34,8 +34,9 @@ package struct KeyRequest: Sendable {
 package typealias RequestSink = (KeyRequest, _ key: Span<UInt8>, _ operand: Span<UInt8>, _ ticket: Int) ->
     Void
 
-/// Says whether a request with so many bytes of key and operand may be handed to a ``RequestSink`` now.
-package typealias RequestPermit = (_ isUpdate: Bool, _ byteCount: Int) -> Bool
+/// The same, but it returns `false` for a request that it has no room for.
+package typealias RequestOffer = (KeyRequest, _ key: Span<UInt8>, _ operand: Span<UInt8>, _ ticket: Int) ->
+    Bool
 
 /// Who may answer a read.
 package enum ReadSource: Hashable, Sendable {

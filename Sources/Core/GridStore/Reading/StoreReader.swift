@@ -56,11 +56,14 @@ final class StoreReader: Sendable {
         for index in indices {
             // The mask keeps the number below that of the tables.
             let table = unsafe IndexTable(firstTable + (Int(fingerprints[index].slotIndex) & tableMask))
-            buckets[index] = table.home(of: fingerprints[index].hash)
-            buckets[index]?.prefetch()
+            let bucket = table.home(of: fingerprints[index].hash)
+            bucket?.prefetch()
+            // There are no more fingerprints than buckets.
+            unsafe buckets[unchecked: index] = bucket
         }
         for index in indices {
-            guard let bucket = buckets[index] else { continue }
+            // As above.
+            guard let bucket = unsafe buckets[unchecked: index] else { continue }
             directory(of: fingerprints[index].slot).likelyEntry(of: fingerprints[index], in: bucket)?
                 .prefetchAll()
         }

@@ -484,6 +484,7 @@ struct Shard: ~Copyable {
     }
 
     /// Counts a read that was made within the lock; returns how many hits there were.
+    @inline(__always)
     mutating func count(_ outcome: ReadOutcome, of fingerprint: KeyFingerprint) -> UInt64 {
         if outcome == .absent { table.directory.evictions.noteMiss(ofKey: fingerprint.hash) }
         if outcome == .hit { reads.hitCount += 1 } else { reads.missCount += 1 }

@@ -104,12 +104,13 @@ extension CommandSession {
         while index < requests.count {
             let (first, command) = (index, requests[index].command)
             let start = tally.startOfPlainCall(of: table.place(of: command), at: now)
-            // There is a fingerprint for each request.
-            while index < requests.count, requests[index].command == command,
+            // The index stays below the count of requests, and there is a fingerprint for each.
+            while index < requests.count, unsafe requests[unchecked: index].command == command,
                 answer(
-                    requests[index], in: bytes, unsafe fingerprints[unchecked: index], by: replica, at: now)
+                    unsafe requests[unchecked: index], in: bytes, unsafe fingerprints[unchecked: index],
+                    by: replica, at: now)
             {
-                index += 1
+                index &+= 1
             }
             if index > first { noteCalls(index - first, of: table.place(of: command), since: start, at: now) }
             if index < requests.count, requests[index].command == command { break }

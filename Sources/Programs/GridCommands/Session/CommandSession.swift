@@ -378,12 +378,15 @@ package struct CommandSession: ~Copyable {
     }
 
     /// Hands over the requests of a ``SessionStep/dispatch``; `begin` must not call the session.
-    ///
-    /// After a request that is not permitted, the session ``isThrottled``.
-    package mutating func takeRequests(while permits: RequestPermit = { _, _ in true }, _ begin: RequestSink)
-    {
-        pipeline.takeRequests(while: permits, begin)
+    package mutating func takeRequests(_ begin: RequestSink) {
+        pipeline.offerRequests { request, key, operand, ticket in
+            begin(request, key, operand, ticket)
+            return true
+        }
     }
+
+    /// The same up to a request that is refused, after which the session ``isThrottled``.
+    package mutating func offerRequests(to begin: RequestOffer) { pipeline.offerRequests(to: begin) }
 
     /// Whether the session begins no further commands, until its driver says otherwise.
     package var isThrottled: Bool {

@@ -172,7 +172,6 @@ struct Pipeline: Sendable {
         at now: WallTime
     ) {
         let keptByteCount = transcript.count - adding.byte
-        peakByteCount = max(peakByteCount, transcript.count)
         // The other half is on its way to the primary.
         heldByteCount += 2 * keptByteCount
         if case nil = reply { scriptCount += 1 }
@@ -192,6 +191,7 @@ struct Pipeline: Sendable {
     // MARK: Asking
 
     /// Whether a request may be begun; it is then at the cursor.
+    @inline(__always)
     mutating func findRequest() -> Bool {
         while cursor < steps.count, steps[cursor].state != .ready { cursor += 1 }
         guard cursor < steps.count, !isThrottled else { return false }
@@ -201,22 +201,25 @@ struct Pipeline: Sendable {
             || sentReadCount == 0 && isFirst
     }
 
-    /// Hands over all requests that may be begun, as long as they are permitted.
-    mutating func takeRequests(while permits: RequestPermit, _ begin: RequestSink) {
+    /// Hands over all requests that may be begun, until one is refused.
+    mutating func offerRequests(to begin: RequestOffer) {
         while findRequest() {
-            guard permits(steps[cursor].isUpdate, steps[cursor].key.count + steps[cursor].operand.count)
-            else {
-                return isThrottled = true
-            }
+            let step = steps[cursor]
+            guard offer(step, to: begin) else { return isThrottled = true }
             steps[cursor].state = .sent
-            let (step, offset) = (steps[cursor], removedTranscriptCount)
             if !step.isUpdate { sentReadCount += 1 }
-            let bytes = transcript.span
-            begin(
-                step.request, bytes.extracting(step.key.lowerBound - offset..<step.key.upperBound - offset),
-                bytes.extracting(step.operand.lowerBound - offset..<step.operand.upperBound - offset),
-                firstTicket + cursor)
+            cursor &+= 1
         }
+    }
+
+    @inline(__always)
+    private func offer(_ step: Step, to begin: RequestOffer) -> Bool {
+        let offset = removedTranscriptCount
+        let bytes = transcript.span
+        return begin(
+            step.request, bytes.extracting(step.key.lowerBound - offset..<step.key.upperBound - offset),
+            bytes.extracting(step.operand.lowerBound - offset..<step.operand.upperBound - offset),
+            firstTicket + cursor)
     }
 
     /// Takes the answer to a request; returns whether there is now a request to begin or a reply to write.
@@ -374,7 +377,9 @@ struct Pipeline: Sendable {
 
     /// Gives back the room that long requests have left in the transcript.
     mutating func releaseMemory() {
-        guard peakByteCount - (transcript.count - firstByte) >= 128 << 10 else { return }
+        guard max(peakByteCount, transcript.count) - (transcript.count - firstByte) >= 128 << 10 else {
+            return
+        }
         compact()
         var exact = ByteBuffer()
         exact.append(copying: transcript.span)
@@ -387,6 +392,7 @@ struct Pipeline: Sendable {
         steps.removeFirst(firstStep)
         if !isEmpty { answers.removeFirst(firstStep) }
         (firstTicket, cursor) = (firstTicket + firstStep, max(0, cursor - firstStep))
+        peakByteCount = max(peakByteCount, transcript.count)
         transcript.removeFirst(firstByte)
         removedTranscriptCount += firstByte
         (firstCommand, firstStep, firstByte, removedByteCount) = (0, 0, 0, 0)

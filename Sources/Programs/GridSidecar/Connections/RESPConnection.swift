@@ -272,13 +272,14 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private func dispatch(at now: WallTime) {
         let trackedKeys = administration.trackedKeys
         guard trackedKeys.isInUse else {
-            return plane.perform(for: self) { session.takeRequests(while: $0, $1) }
+            return plane.perform(for: self) { session.offerRequests(to: $0) }
         }
         let tracked = CacheRequest.copies { copy in
-            plane.perform(for: self) { permits, begin in
-                session.takeRequests(while: permits) { request, key, operand, ticket in
+            plane.perform(for: self) { begin in
+                session.offerRequests { request, key, operand, ticket in
                     guard trackedKeys.concerns(key) else { return begin(request, key, operand, ticket) }
                     copy(request, key, operand, ticket)
+                    return true
                 }
             }
         }
