@@ -309,4 +309,4 @@ runs:
     cause: a read repair named a tombstone that its sender had forgotten, so an older tombstone was sent in its place
   - scenario: Simulator/regressions/random-854708.json
     seed: 854708
-    cause: an outdated note of strays kept dropped slots in doubt, and a leaver's handoff of them was given up as overdue
+    cause: strays in a few slots kept all dropped slots in doubt, and a leaver's handoff of them was given up as overdue
