@@ -15,7 +15,7 @@ struct RebalanceCommand {
     }
 
     private static let shape = ClusterShape(nodeCount: 3, copyCount: 2)
-    /// Former owners begin their cleanup 11 s after the last handoff at the latest.
+    /// Former owners begin their cleanup 11 s after the last handoff; it belongs to the cost of a join.
     private static let cleanupSeconds = 30.0
     private static let restSeconds = 15.0
     private static let limits = (p99InMilliseconds: 5.0, longestInMilliseconds: 100.0)
@@ -49,8 +49,8 @@ struct RebalanceCommand {
                 || phase.latencies.microseconds(atPercentile: 100) > longest * 1_000
             return isSlow ? "\(phase.name): p99 exceeds \(p99) ms, or a request \(longest) ms" : nil
         }
-        if phases[0].extraProcessorSeconds > peer.extraProcessorSeconds {
-            problems.append("the join takes more CPU than the peer")
+        if phases[0].extraProcessorSeconds + phases[1].extraProcessorSeconds > peer.extraProcessorSeconds {
+            problems.append("the join and its cleanup take more CPU than the peer")
         }
         guard problems.isEmpty else { throw CommandProblem(message: problems.joined(separator: "; ")) }
     }

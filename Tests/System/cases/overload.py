@@ -28,8 +28,7 @@ def many_large_writers(stage: Stage) -> None:
     node, page = stage.cluster(3, flags).nodes[0], stage.dice.randbytes(stage.vary(250_000))
     clients = [stage.client(node) for _ in range(40)]
     _flood(stage, clients, [[("SET", f"{one}:{key}", page) for key in range(40)] for one in range(40)])
-    # Beyond what the manual allows, each client that waits has one request in the node's buffers.
-    peak, allowed = node.peak_resident_bytes() / MEBIBYTE, 1.1 * limit + 48 + 40 * len(page) / MEBIBYTE
+    peak, allowed = node.peak_resident_bytes() / MEBIBYTE, 1.1 * limit + 48
     stage.report(f"{peak:.0f} MiB resident at most, of {allowed:.0f}", holds=peak <= allowed)
 
 
