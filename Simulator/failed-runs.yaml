@@ -310,3 +310,6 @@ runs:
   - scenario: Simulator/regressions/random-854708.json
     seed: 854708
     cause: strays in a few slots kept all dropped slots in doubt, and a leaver's handoff of them was given up as overdue
+  - scenario: Simulator/regressions/random-855129.json
+    seed: 855129
+    cause: the lineage of a member that had slept prevailed over that of a cluster which was founded during its sleep

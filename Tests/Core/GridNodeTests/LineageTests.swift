@@ -80,6 +80,17 @@ struct LineageTests {
         #expect(whole.lineage.prevails(over: younger.lineage))
     }
 
+    @Test(
+        "A side that has slept yields to one that was founded meanwhile, before and after its next generation",
+        arguments: [[], [5]])
+    func foundedDuringSleep(afterWaking: [Int]) {
+        let awake = Side().living(Self.hours(8, of: 1), as: 9, after: 20)
+        let sleeper = whole.living(afterWaking, as: 0, after: 7)
+
+        #expect(sleeper.yields(to: awake))
+        #expect(!awake.yields(to: sleeper))
+    }
+
     @Test("A clock that was set back for a moment estranges nobody")
     func setBack() {
         #expect(!whole.living([5], as: 0, after: -500).living([5], as: 0, after: 498).yields(to: whole))

@@ -114,9 +114,22 @@ struct Lineage: Hashable, Sendable {
     func prevails(over other: Lineage) -> Bool {
         let both = [generations, other.generations]
         guard let end = both.compactMap(\.last?.beganAt).max() else { return false }
-        let start =
-            both.filter { $0.count == Self.capacity }.map { $0[0].beganAt }.max() ?? WallTime(milliseconds: 0)
+        let starts =
+            both.filter { $0.count == Self.capacity }.map { $0[0].beganAt }
+            + [sleepStart(beforeFoundingOf: other), other.sleepStart(beforeFoundingOf: self)].compactMap(
+                \.self)
+        let start = starts.max() ?? WallTime(milliseconds: 0)
         return other.rank(from: start, to: end).lexicographicallyPrecedes(rank(from: start, to: end))
+    }
+
+    /// When this side fell asleep, if `other` was founded during that sleep and has since lived long enough to forget deletions.
+    ///
+    /// The time before does not count then. Otherwise the sleeper would prevail, and bring back what the other side has deleted.
+    private func sleepStart(beforeFoundingOf other: Lineage) -> WallTime? {
+        guard let last = generations.lastIndex(where: { $0.beganAt <= other.foundedAt }) else { return nil }
+        let wakeUp = generations.dropFirst(last + 1).first?.beganAt ?? .maximum
+        let missedCount = other.generations.count { $0.beganAt < wakeUp }
+        return missedCount >= Self.recentCount ? generations[last].beganAt : nil
     }
 
     private func rank(from start: WallTime, to end: WallTime) -> [UInt64] {
