@@ -44,7 +44,7 @@ final class ClientHost {
             switch session.next(at: now, using: replica) {
             case .performAll(let requests): session.resume(with: requests.map(answer))
             case .dispatch:
-                for (request, _, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
+                for (request, _, ticket) in CacheRequest.copies({ session.offerRequests(to: $0) }) {
                     _ = session.resume(with: answer(request), for: ticket)
                 }
             case .survey: session.resume(with: .success(SurveyFindings()))

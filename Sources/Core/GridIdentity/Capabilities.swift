@@ -63,6 +63,10 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let counterBounds = Capabilities(rawValue: 16_777_216)
     /// The list of members that an operator has forgotten.
     package static let forgetting = Capabilities(rawValue: 33_554_432)
+    /// Polls that ask for many keys whether the member holds them.
+    package static let sharedPolls = Capabilities(rawValue: 67_108_864)
+    /// The reply that a read in a request batch is postponed.
+    package static let postponedReads = Capabilities(rawValue: 134_217_728)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -70,6 +74,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
-        .visibility, .counterBounds, .forgetting,
+        .visibility, .counterBounds, .forgetting, .sharedPolls, .postponedReads,
     ]
 }

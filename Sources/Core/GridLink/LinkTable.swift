@@ -53,6 +53,11 @@ package struct LinkTable: ~Copyable, Sendable {
         links.read(link.key) { $0.waitingByteCount + $0.bulk.byteCount } ?? 0
     }
 
+    /// How many of those bytes an answer would wait behind: it overtakes the fragments of bulk messages.
+    package func byteCountBeforeAnswer(on link: LinkID) -> Int {
+        links.read(link.key) { $0.waitingByteCount } ?? 0
+    }
+
     // MARK: Sending
 
     /// Sends a message to the member at `address`, over whichever connection there is.

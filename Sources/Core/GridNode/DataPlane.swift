@@ -29,6 +29,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private var writes: WriteCoordinator
     private var batcher: RequestBatcher
     private var batchServer: RequestBatchServer
+    private var polls: SharedPolls
     private(set) var sender: ReplicationSender
     private var receiver: ReplicationReceiver
     private var queries: ClusterQueries
@@ -50,12 +51,14 @@ package struct DataPlane: ~Copyable, LinkOwner {
         self.replica = replica
         self.configuration = configuration
         rpc = PeerRPC(plane: number, local: local, clock: replica.clock, configuration: configuration)
-        router = ReadRouter(replica: replica)
+        let postponement = ReadPostponement(readTimeout: configuration.readTimeout)
+        router = ReadRouter(replica: replica, postponement: postponement)
         reads = ReadCoordinator(replica: replica, configuration: configuration)
         boundedReads = BoundedReadCoordinator(replica: replica, configuration: configuration)
         writes = WriteCoordinator(replica: replica, plane: number, configuration: configuration)
         batcher = RequestBatcher(replica: replica, configuration: configuration)
-        batchServer = RequestBatchServer(replica: replica)
+        batchServer = RequestBatchServer(replica: replica, postponement: postponement)
+        polls = SharedPolls(replica: replica, configuration: configuration)
         fences = FlushCoordinator(replica: replica, configuration: configuration)
         invalidations = InvalidationCoordinator(replica: replica, configuration: configuration)
         fenceExchange = FenceExchange(replica: replica, configuration: configuration)
@@ -90,6 +93,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             next = min(
                 min(next, min(copyLeases.nextDeadline, receiver.nextDeadline)),
                 min(removals.nextDeadline, rpc.links.answersAreDueAt))
+            if polls.count > 0 { next = min(next, polls.nextDeadline) }
             return next == .distantFuture ? nil : next
         }
     }
@@ -98,7 +102,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     @inline(__always)
     package var operationCount: Int {
         @inline(__always) get {
-            reads.count + boundedReads.count + writes.count + batcher.count + fences.count
+            reads.count + boundedReads.count + writes.count + batcher.count + fences.count + polls.count
         }
     }
 
@@ -114,7 +118,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             (reads.count, reads.nextDeadline), (boundedReads.count, boundedReads.nextDeadline),
             (writes.count, writes.nextDeadline), (fences.count, fences.nextDeadline),
             (batcher.count, batcher.nextDeadline), (invalidations.count, invalidations.nextDeadline),
-            (changes.count, changes.nextDeadline),
+            (changes.count, changes.nextDeadline), (polls.count, polls.nextDeadline),
         ]
         precondition(waits.allSatisfy { $0 == 0 || $1 != .distantFuture }, "an operation has no deadline")
     }
@@ -145,6 +149,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             failRequests(on: lost.link, wereSent: lost.wasEstablished, at: now)
         }
         batcher.reachedDeadline(&reads, &writes, over: &rpc, at: now)
+        polls.reachedDeadline(&batchServer, &reads, &writes, over: &rpc, at: now)
         writes.reachedDeadline(over: &rpc, at: now)
         resumeDegradedReads(at: now)
         reads.reachedDeadline(over: &rpc, at: now)
@@ -169,6 +174,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
         batcher.dispatch(&reads, &writes, over: &rpc, at: now)
+        polls.dispatch(&batchServer, &reads, &writes, over: &rpc, at: now)
         resumeDegradedReads(at: now)
         rpc.flush()
     }
@@ -222,7 +228,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         reads.ownershipChanged(to: ownership)
         for address in departed {
             // Answers to orders may be on their way from a member that has left, or to it; without them nobody knows what was decided.
-            if writes.count + batcher.count > 0, !rpc.isSilent(address, at: now) {
+            if writes.count + batcher.count + polls.count > 0, !rpc.isSilent(address, at: now) {
                 let delay =
                     replica.completeness.haveLeft(
                         former.nodes(former.others.filter { former.addresses[Int($0)] == address }))
@@ -273,8 +279,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
     /// Of a read the user needs only `part`. Peers that are asked for it hear of its `trace`. A caller that gives `name` does so for
     /// all its requests, and never the same for two that are under way.
     package mutating func begin(
-        _ request: CacheRequest, part: ValuePart = .whole, tracedBy trace: TraceContext? = nil,
-        named name: OperationID? = nil, at now: Moment,
+        _ request: CacheRequest, part: ValuePart = .whole, size: ReadSize = .ignored,
+        tracedBy trace: TraceContext? = nil, named name: OperationID? = nil, at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> BegunOperation {
         if let (action, operand) = request.action(reading: part) {
@@ -282,9 +288,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
             if case .read(_, _, let floor) = request { options.floor = floor }
             if case .orderedRead(_, let watches) = request { options.watches = watches }
             let key = request.key
+            var keyed = KeyRequest(action, replica.fingerprint(of: key.span))
+            keyed.readSize = size
             return begin(
-                KeyRequest(action, replica.fingerprint(of: key.span)), key: key.span, operand: operand.span,
-                options, named: name, at: now, into: &effects
+                keyed, key: key.span, operand: operand.span, options, named: name, at: now, into: &effects
             ) { (key, operand) }
         }
         return begin(name, at: now, into: &effects) { (plane, id) throws(OperationFailure) in
@@ -367,12 +374,13 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 request, key: key, operand: operand, named: id, ticket: ticket, near, under: ownership,
                 at: now,
                 into: &effects)
+                || polls.take(request, key: key, operand: operand, named: id, at: now, into: &effects)
         {
             nextNumber += 1
             rpc.statistics.remoteOperationCount += 1
             return .pending(id)
         }
-        options.nearFloor = near?.floor
+        (options.nearFloor, options.mayBePostponed) = (near?.floor, request.readSize.isUnknown)
         let owned = bytes()
         return begin(
             SingleRequest(
@@ -553,7 +561,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
         switch kind {
         case DataKind.read: try router.serve(message, &reader, over: &rpc, at: now)
-        case DataKind.requestBatch: try batchServer.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.requestBatch:
+            guard try batchServer.serve(message, &reader, over: &rpc, at: now) else { break }
+            polls.begin(&batchServer, &reads, &writes, over: &rpc, at: now)
+        case DataKind.sharedPoll: try polls.serve(message, &reader, over: &rpc, at: now)
         case DataKind.replicate, DataKind.replicateWithDeltas:
             try receiver.serveBatch(message, &reader, from: links.peer(of: link), over: &rpc, at: now)
         case DataKind.replicateIndirectly:
@@ -606,7 +617,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         throws(WireError)
     {
         let (kind, key) = (message.kind, PeerRequest.Key(rawValue: message.header.request))
-        guard let request = rpc.take(key) else { return }
+        guard let request = rpc.take(key) else {
+            return rpc.retries.spend(wastedByteCount: reader.remainingByteCount)
+        }
         var isTaken = false
         defer {
             if !isTaken { fail(request, key, wasSent: kind != DataKind.unsupported, at: now) }
@@ -622,6 +635,12 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 at: now)
         case .read(let read, let node) where kind == DataKind.readAnswer:
             try reads.receive(&reader, from: node, sentAt: request.sentAt, for: read, over: &rpc, at: now)
+        case .read(let read, _) where kind == DataKind.readPostponed:
+            let byteCount = try reader.readCount(of: "value", maximum: Int(UInt32.max))
+            guard reads.postpone(read, byteCount: byteCount, over: &rpc) else { return }
+        case .sharedPoll(let poll, let node) where kind == DataKind.sharedPollAnswer:
+            let holdings = try reader.readBytes(reader.remainingByteCount)
+            polls.receive(holdings, from: node, for: poll, &batchServer, &reads, &writes, over: &rpc, at: now)
         case .boundedRead(let read, let node) where kind == DataKind.boundedAnswer:
             boundedReads.receive(try reader.readBoundedAnswer(), from: node, for: read, over: &rpc, at: now)
         case .watermark where kind == DataKind.watermarkAnswer:
@@ -659,7 +678,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .comparison(let outbox) where kind == DataKind.discardAnswer:
             sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .requestBatch, .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch,
-            .indirectBatch,
+            .indirectBatch, .sharedPoll,
             .comparison, .invalidation, .fences, .changes, .removalHorizon, .visibility, .news:
             return
         }
@@ -675,6 +694,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .requestBatch(let batch):
             batcher.fail(batch, wasSent: wasSent, &reads, &writes, over: &rpc, at: now)
         case .read(let read, let node): reads.fail(node, for: read, over: &rpc, at: now)
+        case .sharedPoll(let poll, let node):
+            polls.receive(Span(), from: node, for: poll, &batchServer, &reads, &writes, over: &rpc, at: now)
         case .boundedRead(let read, let node):
             boundedReads.receive(nil, from: node, for: read, over: &rpc, at: now)
         case .watermark: boundedReads.receive(nil, to: key, over: &rpc, at: now)
@@ -722,6 +743,7 @@ extension PeerRequest {
     enum Purpose: Sendable {
         case requestBatch(RequestBatcher.Key)
         case read(ReadCoordinator.Key, node: UInt16)
+        case sharedPoll(SharedPolls.Key, node: UInt16)
         case boundedRead(BoundedReadCoordinator.Key, node: UInt16)
         /// The question of a bounded read to another member.
         case watermark

@@ -115,6 +115,16 @@ package struct ByteBuffer: Sendable {
         if count > 0 || storage.count > Self.maximumKeptByteCount { shrink(by: byteCount) }
     }
 
+    /// How many bytes it has memory for.
+    package var capacity: Int { storage.capacity }
+
+    /// Gives back its room, if it has memory for more than `byteCount` bytes and for more than twice what it holds.
+    package mutating func releaseMemory(above byteCount: Int) {
+        guard storage.capacity > max(byteCount, 2 * count) else { return }
+        let bytes = storage
+        storage = [UInt8](copying: bytes.span.extracting(first: count))
+    }
+
     /// Takes the bytes with their memory.
     package mutating func takeBytes() -> [UInt8] {
         storage.removeLast(storage.count - exchange(&count, with: 0))

@@ -23,6 +23,7 @@ package final class NodeDriver: Sendable {
     package let loops: EventLoopGroup
     /// One for each loop, in the order of the loops.
     package let planes: [PlaneDriver]
+    package let bufferBudget: BufferBudget
     /// Where the node listens, with the port that the system picked if it was asked to.
     package let boundAddress: NodeAddress
     /// `nil` when the node neither saves nor restores.
@@ -68,8 +69,11 @@ package final class NodeDriver: Sendable {
             nearCache: configuration.node.nearCache,
             readsFromPrimary: configuration.node.readsFromPrimary)
         loops = EventLoopGroup(count: configuration.loopCount, name: "grid")
-        // A request has several copies on its way, and none of them counts against the memory limit.
-        let byteLimit = max(replica.store.memoryLimitInBytes / 32 / configuration.loopCount, 1 << 20)
+        let memoryLimit = replica.store.memoryLimitInBytes
+        bufferBudget = BufferBudget(memoryLimitInBytes: memoryLimit)
+        for loop in loops.loops { loop.ration = ReadRation(within: bufferBudget) }
+        let byteLimit = RequestGate.byteLimit(
+            memoryLimitInBytes: memoryLimit, planeCount: configuration.loopCount)
         planes = loops.loops.map { [dataPlane = configuration.node.dataPlane] in
             PlaneDriver(on: $0, dataPlane, byteLimit: byteLimit)
         }

@@ -22,6 +22,7 @@ package final class PlaneDriver: @unchecked Sendable {
     /// The keys name the operations.
     @safe @exclusivity(unchecked) private var waiting = GenerationalTable<Waiter>()
     private let gate: RequestGate
+    private var gateTimer: LoopTimer?
     private var waitingForSurveys:
         [SurveyID: (writes: Bool, completion: (Result<SurveyFindings, OperationFailure>) -> Void)] = [:]
 
@@ -45,9 +46,7 @@ package final class PlaneDriver: @unchecked Sendable {
     /// `byteLimit` is what large requests may have under way.
     init(on loop: EventLoop, _ configuration: DataPlaneConfiguration, byteLimit: Int) {
         self.loop = loop
-        gate = RequestGate(
-            on: loop, timeout: min(configuration.readTimeout, configuration.writeTimeout),
-            byteLimit: byteLimit)
+        gate = RequestGate(for: configuration, byteLimit: byteLimit)
     }
 
     /// Begins on the loop's thread.
@@ -58,6 +57,9 @@ package final class PlaneDriver: @unchecked Sendable {
         onDissent: @escaping (NodeAddress) -> Void
     ) {
         let clusterTime = plane.replica.clusterTime
+        gateTimer = LoopTimer(on: loop)
+        gateTimer?.onFire = { [self] in loop.runAtIterationEnd(serveGate) }
+        gate.onDue = gateTimer?.onFire
         driver = MachineDriver(plane, following: clusterTime, on: loop, over: transport) { [self] effects in
             if !effects.wokenOutboxes.isEmpty || !effects.wokenWaiters.isEmpty {
                 onWoken(effects.wokenOutboxes, effects.wokenWaiters)
@@ -94,24 +96,34 @@ package final class PlaneDriver: @unchecked Sendable {
         _ request: CacheRequest, part: ValuePart = .whole, tracedBy trace: TraceContext? = nil,
         isUrgent: Bool = false, _ completion: @escaping (CacheAnswer) -> Void
     ) {
-        var waiter = Waiter(receiver: Completion(completion), ticket: 0, isUpdate: request.isUpdate)
-        // A transaction may hold the locks that the requests under way are waiting for.
-        if driver != nil, !request.isTransaction {
-            if let lane = gate.obstacle(isUpdate: waiter.isUpdate, byteCount: request.byteCount) {
-                return gate.wait(in: lane, isUrgent: isUrgent) { [self] in
-                    perform(request, part: part, tracedBy: trace, isUrgent: isUrgent, completion)
-                }
+        begin(Call(request, part: part, trace: trace, isUrgent: isUrgent, on: self, completion))
+    }
+
+    fileprivate func begin(_ call: Call) {
+        var waiter = Waiter(receiver: call, ticket: 0, isUpdate: call.request.isUpdate)
+        if driver != nil, !call.request.usesLocks {
+            let byteCount = call.request.byteCount + call.size.byteCount
+            if let lane = gate.obstacle(byteCount: byteCount, at: loop.now) {
+                return gate.wait(in: lane, isUrgent: call.isUrgent) { [self] in begin(call) }
             }
-            waiter.charge = gate.charge(isUpdate: waiter.isUpdate, byteCount: request.byteCount)
+            waiter.charge = gate.charge(byteCount: byteCount, at: loop.now)
         }
         begin(waiter) { plane, id, now, effects in
-            plane.begin(request, part: part, tracedBy: trace, named: id, at: now, into: &effects)
+            plane.begin(
+                call.request, part: call.part, size: call.size, tracedBy: call.trace, named: id, at: now,
+                into: &effects)
         }
+    }
+
+    private func serveGate() {
+        guard let next = gate.serve(at: loop.now) else { return gateTimer?.disarm() ?? () }
+        gateTimer?.arm(at: next)
     }
 
     /// Carries out the requests that `feed` hands over; `source` gets no answer before `feed` has returned.
     ///
-    /// `feed` stops at the first refusal; ``RequestSource/resumeRequests()`` follows then.
+    /// `feed` stops at the first refusal; ``RequestSource/resumeRequests()`` follows then. `source` has to offer a postponed read
+    /// again.
     package func perform(for source: any RequestSource, _ feed: (RequestOffer) -> Void) {
         guard let driver else {
             var tickets: [Int] = []
@@ -126,12 +138,12 @@ package final class PlaneDriver: @unchecked Sendable {
         let receiver: any AnswerReceiver = source
         driver.run(mayWait: isGathering) { plane, now, effects in
             feed { request, key, operand, ticket in
-                let (isUpdate, byteCount) = (request.isUpdate, key.count + operand.count)
-                obstacle = gate.obstacle(isUpdate: isUpdate, byteCount: byteCount)
+                let byteCount = key.count + operand.count + request.readSize.byteCount
+                obstacle = gate.obstacle(byteCount: byteCount, at: loop.now)
                 guard obstacle == nil else { return false }
-                let charge = gate.charge(isUpdate: isUpdate, byteCount: byteCount)
+                let charge = gate.charge(byteCount: byteCount, at: loop.now)
                 let waiter = waiting.insert(
-                    Waiter(receiver: receiver, ticket: ticket, isUpdate: isUpdate, charge: charge))
+                    Waiter(receiver: receiver, ticket: ticket, isUpdate: request.isUpdate, charge: charge))
                 plane.begin(
                     request, key: key, operand: operand, named: OperationID(rawValue: waiter.rawValue),
                     at: now,
@@ -139,7 +151,7 @@ package final class PlaneDriver: @unchecked Sendable {
                 return true
             }
         }
-        if let obstacle { gate.wait(in: obstacle) { source.resumeRequests() } }
+        if let obstacle { gate.wait(in: obstacle, isUrgent: source.isLight) { source.resumeRequests() } }
     }
 
     /// Reads what one owner holds of a key, and calls `completion` on this thread.
@@ -215,6 +227,8 @@ package final class PlaneDriver: @unchecked Sendable {
             waiter.receiver.receive(.failed(.interrupted(writes: waiter.isUpdate)), for: waiter.ticket)
         }
         gate.close()
+        gateTimer?.onFire = nil
+        gateTimer.take()?.close()
         let unansweredSurveys = waitingForSurveys
         waitingForSurveys.removeAll()
         for (writes, completion) in unansweredSurveys.values {
@@ -235,9 +249,7 @@ package final class PlaneDriver: @unchecked Sendable {
         guard let waiter = waiting.remove(.init(rawValue: operation.rawValue)) else { return }
         if let charge = waiter.charge {
             let hasTimedOut = if case .failed(.timedOut) = answer { true } else { false }
-            gate.release(
-                charge, valueByteCount: waiter.isUpdate ? nil : answer.valueByteCount,
-                hasTimedOut: hasTimedOut)
+            gate.release(charge, hasTimedOut: hasTimedOut, at: loop.now)
         }
         waiter.receiver.receive(answer, for: waiter.ticket)
     }
@@ -245,12 +257,43 @@ package final class PlaneDriver: @unchecked Sendable {
 
 /// Has requests in a row, which a plane takes as it has room.
 package protocol RequestSource: AnswerReceiver {
+    /// Whether the request that was refused is its only one; it then overtakes those that have more.
+    var isLight: Bool { get }
     /// The plane has room for the request that it has refused.
     func resumeRequests()
 }
 
+/// A request with bytes of its own, which begins again when it is postponed.
+private final class Call: AnswerReceiver {
+    let request: CacheRequest
+    let part: ValuePart
+    let trace: TraceContext?
+    let isUrgent: Bool
+    private(set) var size = ReadSize.unknown
+    private let plane: PlaneDriver
+    private let completion: (CacheAnswer) -> Void
+
+    init(
+        _ request: CacheRequest, part: ValuePart, trace: TraceContext?, isUrgent: Bool, on plane: PlaneDriver,
+        _ completion: @escaping (CacheAnswer) -> Void
+    ) {
+        (self.request, self.part, self.trace, self.isUrgent) = (request, part, trace, isUrgent)
+        (self.plane, self.completion) = (plane, completion)
+    }
+
+    func receive(_ answer: consuming CacheAnswer, for ticket: Int) {
+        let answer = answer
+        guard case .failed(.postponed(let known)) = answer else { return completion(answer) }
+        size = known
+        plane.begin(self)
+    }
+}
+
 extension CacheRequest {
-    fileprivate var isTransaction: Bool { if case .transaction = self { true } else { false } }
+    /// Such a request must not wait at the gate: the requests under way may be waiting for its locks.
+    fileprivate var usesLocks: Bool {
+        if case .transaction(let transaction, _) = self { transaction.locking != nil } else { false }
+    }
 }
 
 /// Takes the answers to requests, on the thread of the plane's loop.

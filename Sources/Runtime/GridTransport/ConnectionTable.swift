@@ -1,4 +1,5 @@
 import GridLink
+import GridRuntime
 
 /// The connections of a transport, by the places of their links: at most one link has a place at a time.
 struct ConnectionTable {
@@ -7,10 +8,15 @@ struct ConnectionTable {
         let stream: any PeerStream
         /// How many of the bytes that were written have not been reported as sent.
         var unreportedByteCount = 0
+        fileprivate var share = BufferBudget.Share()
     }
 
     private var places: [Connection?] = []
     private(set) var count = 0
+    /// What counts the output that waits.
+    private let budget: BufferBudget?
+
+    init(within budget: BufferBudget?) { self.budget = budget }
 
     subscript(link: LinkID) -> Connection? {
         guard link.place < places.count, let connection = places[link.place], connection.link == link else {
@@ -29,14 +35,14 @@ struct ConnectionTable {
     /// Removes a connection and returns its stream; `nil` when it was removed before.
     mutating func remove(_ link: LinkID) -> (any PeerStream)? {
         guard let connection = self[link] else { return nil }
+        charge(0, for: link)
         places[link.place] = nil
         count -= 1
         return connection.stream
     }
 
     mutating func removeAll() -> [any PeerStream] {
-        defer { self = ConnectionTable() }
-        return places.compactMap { $0?.stream }
+        places.compactMap { $0?.link }.compactMap { remove($0) }
     }
 
     /// Writes to a connection, if it is still there.
@@ -49,10 +55,18 @@ struct ConnectionTable {
     /// Notes how many bytes have not left yet; returns how many have since the last call.
     mutating func noteSent(on link: LinkID, queuedByteCount: Int) -> Int {
         guard let connection = self[link] else { return 0 }
+        if queuedByteCount > 0 || connection.share.byteCount > 0 {
+            charge(queuedByteCount, for: link)
+        }
         // Encrypted bytes are counted as they travel, a little longer than they were written.
         let byteCount = connection.unreportedByteCount - queuedByteCount
         guard byteCount > 0 else { return 0 }
         places[link.place]?.unreportedByteCount = queuedByteCount
         return byteCount
+    }
+
+    private mutating func charge(_ byteCount: Int, for link: LinkID) {
+        let budget = budget
+        places[link.place]?.share.set(byteCount, in: budget)
     }
 }

@@ -18,7 +18,7 @@ package final class LinkTransport: @unchecked Sendable {
     /// How long a connection that was given up may take to send its last bytes; a peer that hangs would otherwise
     /// keep them for ever.
     private let lingerTimeout: Duration
-    @safe @exclusivity(unchecked) private var connections = ConnectionTable()
+    @safe @exclusivity(unchecked) private var connections: ConnectionTable
     /// What is being closed and may still have output, by the order of closing.
     private var closing: [UInt64: any PeerStream] = [:]
     private var closedCount: UInt64 = 0
@@ -48,6 +48,7 @@ package final class LinkTransport: @unchecked Sendable {
         self.loop = loop
         self.connectTimeout = connectTimeout
         self.lingerTimeout = lingerTimeout
+        connections = ConnectionTable(within: loop.ration.budget)
     }
 
     /// How many connections there are, those included that are about to end.

@@ -106,7 +106,7 @@ struct RequestBatchTests {
         let (key, part) = (keys(1)[0], ValuePart(start: 1, end: 3))
         let request = KeyRequest(.read(.owners(.one), part), cluster.replicas[2].fingerprint(of: key.span))
 
-        let copies = CacheRequest.copies { $0(request, key.span, Span(), 7) }
+        let copies = CacheRequest.copies { _ = $0(request, key.span, Span(), 7) }
 
         #expect(copies.map(\.request) == [.read(key: key, level: .one)] && copies.map(\.part) == [part])
     }

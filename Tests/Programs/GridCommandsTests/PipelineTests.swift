@@ -36,6 +36,35 @@ struct PipelineTests {
         #expect(harness.keysUnderWay == ["a", "a", "b", "c", "d"])
     }
 
+    @Test("A postponed read is offered again with its size, and its reply keeps its place")
+    func postponed() {
+        harness.pipeline(["GET a", "SET a 1"])
+        let size = ReadSize(byteCount: 300_000)
+        harness.failures = [("a", .postponed(size))]
+        harness.answerDispatched(at: 0)
+        harness.failures = []
+        var offered: [ReadSize] = []
+
+        harness.session.offerRequests { request, _, _, _ in
+            offered.append(request.readSize)
+            return false
+        }
+        harness.session.isThrottled = false
+
+        #expect(offered == [size])
+        #expect(harness.wait(.zero) + harness.drain() == "$-1\r\n+OK\r\n")
+    }
+
+    @Test("A frugal session has one large write under way at a time")
+    func frugal() {
+        harness.session.isFrugal = true
+
+        harness.pipeline(["a", "b", "c"].map { "SET \($0) " + String(repeating: "x", count: 20_000) })
+
+        #expect(harness.keysUnderWay == ["a"])
+        #expect(harness.drain() == "+OK\r\n+OK\r\n+OK\r\n")
+    }
+
     @Test("Any other command waits for all before it, and holds back all behind it")
     func barrier() {
         let early = harness.pipeline(["SET a 1", "PING", "GET b"])

@@ -3,15 +3,17 @@
 import random
 import signal
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 from Tests.System.cases.stage import Stage
 from Tests.System.cases.traffic import Traffic
 from Tests.System.rig.meter import sent_bytes
-from Tests.System.rig.resp import Command, ErrorReply, Reply, RESPClient
+from Tests.System.rig.node import Node
+from Tests.System.rig.resp import Command, ErrorReply, Reply, RESPClient, encode
 
 MEBIBYTE = 1 << 20
+MEMORY_LIMIT = 64
 
 
 def _flood(stage: Stage, clients: Sequence[RESPClient], commands: Sequence[Sequence[Command]]) -> None:
@@ -21,15 +23,68 @@ def _flood(stage: Stage, clients: Sequence[RESPClient], commands: Sequence[Seque
     stage.report(f"{len(errors)} errors {errors[:1]}", holds=not errors)
 
 
+def _full_node(stage: Stage) -> Node:
+    flags = ("--storage-max-memory-mb", str(MEMORY_LIMIT), "--storage-max-value-mb", "2")
+    return stage.cluster(3, flags).nodes[0]
+
+
+def _report_memory(stage: Stage, node: Node, reply_bytes: int = 0) -> None:
+    peak, allowed = node.peak_resident_bytes() / MEBIBYTE, 1.1 * MEMORY_LIMIT + 48 + reply_bytes / MEBIBYTE
+    stage.report(f"{peak:.0f} MiB resident at most, of {allowed:.0f}", holds=peak <= allowed)
+
+
+def _write(stage: Stage, client_count: int, commands: Callable[[int], Sequence[Command]]) -> None:
+    node = _full_node(stage)
+    clients = [stage.client(node) for _ in range(client_count)]
+    _flood(stage, clients, [commands(one) for one in range(client_count)])
+    _report_memory(stage, node)
+
+
 def many_large_writers(stage: Stage) -> None:
     """40 clients pipeline values of 250 KB into one full node: none fails, and its memory stays bounded."""
-    limit = 64
-    flags = ("--storage-max-memory-mb", str(limit), "--storage-max-value-mb", "2")
-    node, page = stage.cluster(3, flags).nodes[0], stage.dice.randbytes(stage.vary(250_000))
-    clients = [stage.client(node) for _ in range(40)]
-    _flood(stage, clients, [[("SET", f"{one}:{key}", page) for key in range(40)] for one in range(40)])
-    peak, allowed = node.peak_resident_bytes() / MEBIBYTE, 1.1 * limit + 48
-    stage.report(f"{peak:.0f} MiB resident at most, of {allowed:.0f}", holds=peak <= allowed)
+    page = stage.dice.randbytes(stage.vary(250_000))
+    _write(stage, 40, lambda one: [("SET", f"{one}:{key}", page) for key in range(40)])
+
+
+def many_small_writers(stage: Stage) -> None:
+    """The same for 500 clients and values of 2 KB."""
+    page = stage.dice.randbytes(stage.vary(2_000))
+    _write(stage, 500, lambda one: [("SET", f"{one}:{key}", page) for key in range(200)])
+
+
+def many_large_transactions(stage: Stage) -> None:
+    """The same for transactions that fill a hash."""
+    page = stage.dice.randbytes(stage.vary(250_000))
+
+    def commands(one: int) -> list[Command]:
+        groups: list[list[Command]] = [
+            [("MULTI",), ("HSET", f"{one}:{key}", "page", page), ("EXEC",)] for key in range(20)
+        ]
+        return [command for group in groups for command in group]
+
+    _write(stage, 40, commands)
+
+
+def many_large_readers(stage: Stage) -> None:
+    """100 clients pipeline reads of 1 MB: none fails, and the node holds at most one reply for each."""
+    node, page = _full_node(stage), stage.dice.randbytes(stage.vary(1_000_000))
+    keys = [f"page:{number}" for number in range(30)]
+    stage.client(node).perform(("SET", key, page) for key in keys)
+    time.sleep(1)
+    clients = [stage.client(node) for _ in range(100)]
+    _flood(stage, clients, [[("GET", key) for key in stage.dice.sample(keys, 10)] for _ in clients])
+    _report_memory(stage, node, len(clients) * len(page))
+
+
+def writers_beside_idle_clients(stage: Stage) -> None:
+    """Clients that stop within a request, or read no replies, use up the buffers: others still get on."""
+    node, page = _full_node(stage), stage.dice.randbytes(stage.vary(500_000))
+    stage.client(node).expect("OK", "SET", "page", page)
+    for _ in range(10):
+        for request in (encode(("SET", "half", page))[:-100], encode(("GET", "page")) * 20):
+            stage.client(node).socket.sendall(request)
+    clients = [stage.client(node) for _ in range(10)]
+    _flood(stage, clients, [[("SET", f"{one}:{key}", page) for key in range(40)] for one in range(10)])
 
 
 def bits_after_stall(stage: Stage) -> None:

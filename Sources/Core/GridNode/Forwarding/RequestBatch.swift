@@ -53,6 +53,8 @@ struct RequestBatch: Sendable {
         case decided = 4
         /// No reply, but the marks of the lineage, before the first old entry.
         case marks = 5
+        /// The length of the value, or 0; see ``ReadPostponement``.
+        case postponed = 6
     }
 
     /// How an ``EntryNodeCopy`` begins; the numbers are part of the protocol.
@@ -164,7 +166,8 @@ struct RequestBatch: Sendable {
             id: item.id, action: item.request.action, key: [UInt8](copying: keys.span.extracting(item.key)),
             operand: [UInt8](copying: fields.span.extracting(item.operand)), beganAt: start,
             options: SingleRequest.Options(
-                nearFloor: floors.first { $0.item == index }?.floor, wantsNews: item.task.wantsNews))
+                nearFloor: floors.first { $0.item == index }?.floor, wantsNews: item.task.wantsNews,
+                mayBePostponed: item.request.readSize.isUnknown))
     }
 }
 

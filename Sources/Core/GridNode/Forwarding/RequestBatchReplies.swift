@@ -13,6 +13,8 @@ struct RequestBatchReplies {
         case told(CacheAnswer)
         /// Nothing was done, or the reply is of no use.
         case declined
+        /// Nothing was done, and the read has to be admitted by this length.
+        case postponed(byteCount: Int)
         /// The ``WriteCoordinator`` has to finish it: it has taken the request over, or has to fetch the new entry.
         case unfinished(OrderAnswer, isMerged: Bool = false)
     }
@@ -56,6 +58,9 @@ struct RequestBatchReplies {
         switch (tag, item.request.action) {
         case (.declined, _):
             return .declined
+        case (.postponed, .read):
+            let byteCount = try reader.readCount(of: "value", maximum: Int(UInt32.max))
+            return item.request.readSize.isUnknown ? .postponed(byteCount: byteCount) : .declined
         case (.nothing, .read):
             if item.ticket != 0 { adoption.replica.hotCache.keep(.missing, forKey: key, item.ticket) }
             return isWanted ? .told(.missing) : .unfinished(.read(nil, marks: []))
@@ -103,7 +108,7 @@ struct RequestBatchReplies {
                     answer, ofKey: key, isMerged: isOwner, wakesWaiters: !item.request.action.isLeasing)
             }
             return .told(answer)
-        case (.nothing, _), (.held, _), (.part, _), (.decided, .read), (.marks, _):
+        case (.nothing, _), (.held, _), (.part, _), (.decided, .read), (.marks, _), (.postponed, _):
             break
         }
         throw .invalidValue(field: "batched reply", value: UInt64(tag.rawValue))

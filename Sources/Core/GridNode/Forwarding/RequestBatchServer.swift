@@ -8,26 +8,41 @@ import GridWire
 
 /// Hands the requests of a ``RequestBatch`` to the ``Executor``, and answers them in one message.
 ///
-/// It keeps nothing. What cannot be answered at once is declined, and its sender goes on with a ``SingleRequest``.
+/// The replies wait while ``SharedPolls`` asks about keys that this node may have evicted. Whatever else cannot be answered at once is
+/// declined, and its sender goes on with a ``SingleRequest``.
 struct RequestBatchServer: ~Copyable {
+    /// A batch whose replies are complete but for those that depend on a poll.
+    struct Unfinished: Sendable {
+        fileprivate let message: PeerMessage
+        fileprivate let deadline: HybridTimestamp
+        fileprivate let replies: [UInt8]
+    }
+
     /// From so many bytes of replies on the rest is declined: one more reply then still fits into a message.
     private static let maximumByteCount = 704 << 10
-    /// A longer value is read on its own, where it holds up no others.
-    private static let maximumValueByteCount = 256 << 10
 
     private let executor: Executor
+    private let postponement: ReadPostponement
     private var replies = WireWriter()
+    /// The requests that depend on a poll, each named by the offset in the replies where its own belongs.
+    private var polled = RequestBatch()
+    private var unfinished: Unfinished?
     /// Those of this node's lineage, from before the store is looked at.
     private var marks: [Lineage.Mark] = []
     private var hasToldMarks = false
+    private var isLate = false
 
     private var replica: Replica { executor.replica }
 
-    init(replica: Replica) { executor = Executor(replica) }
+    init(replica: Replica, postponement: ReadPostponement) {
+        executor = Executor(replica)
+        self.postponement = postponement
+    }
 
+    /// Returns whether ``takeUnfinished()`` has to follow.
     mutating func serve(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
-    ) throws(WireError) {
+    ) throws(WireError) -> Bool {
         let deadline = HybridTimestamp(packed: try reader.readUInt64())
         var count = try reader.readCount(of: "batched requests", maximum: RequestBatch.maximumCount)
         var keys = WireReader(try reader.readCountedBytes("keys", maximum: Int(UInt32.max)))
@@ -36,7 +51,10 @@ struct RequestBatchServer: ~Copyable {
         let authority = message.isClockAcceptable ? Authority(deadline: deadline, now: now.instant) : nil
         var fingerprints = PrefetchGroup(repeating: .placeholder)
         replies.removeAll()
+        // A damaged batch may have left some.
+        if !polled.items.isEmpty { polled.removeAll() }
         (marks, hasToldMarks) = (replica.kinship.marks, false)
+        isLate = now.wall > deadline.wall && postponement.isLate(message, at: now.wall)
         while count > 0 {
             let groupCount = min(count, PrefetchGroup.count)
             var ahead = keys
@@ -51,11 +69,68 @@ struct RequestBatchServer: ~Copyable {
             }
             count -= groupCount
         }
+        guard polled.items.isEmpty else {
+            unfinished = Unfinished(message: message, deadline: deadline, replies: replies.bytes)
+            return true
+        }
+        reply(to: message, over: &rpc, at: now)
+        return false
+    }
+
+    /// The batch that was served last, and its requests that depend on a poll.
+    mutating func takeUnfinished() -> (Unfinished, RequestBatch)? {
+        unfinished.take().map { ($0, exchange(&polled, with: RequestBatch())) }
+    }
+
+    /// Serves the requests of a batch that have waited for a poll, and replies; those without a `recovery` are declined.
+    mutating func finish(
+        _ batch: Unfinished, polled: borrowing RequestBatch, over rpc: inout PeerRPC, at now: Moment,
+        recovery: (_ index: Int) -> Authority.Recovery?
+    ) {
+        _ = replica.clock.stamp(at: now.wall)
+        let (keys, fields, earlier) = (polled.keys, polled.fields, batch.replies)
+        var (reader, copiedCount) = (WireReader(fields.span), 0)
+        replies.removeAll()
+        for (index, item) in polled.items.enumerated() {
+            replies.writeBytes(earlier.span.extracting(copiedCount..<Int(item.id.rawValue)))
+            copiedCount = Int(item.id.rawValue)
+            let hasRoom = replies.count + earlier.count - copiedCount < Self.maximumByteCount
+            let authority = recovery(index).map {
+                Authority(deadline: batch.deadline, now: now.instant, recovery: $0)
+            }
+            do throws(WireError) {
+                try serve(
+                    keys.span.extracting(item.key), item.request.fingerprint, &reader,
+                    updatingWith: hasRoom ? authority : nil, from: batch.message.link, over: &rpc,
+                    at: now.wall)
+            } catch {
+                preconditionFailure("a request that this node has encoded is unreadable: \(error)")
+            }
+        }
+        replies.writeBytes(earlier.span.extracting(droppingFirst: copiedCount))
+        reply(to: batch.message, over: &rpc, at: now)
+    }
+
+    @inline(__always)
+    private mutating func reply(to message: PeerMessage, over rpc: inout PeerRPC, at now: Moment) {
         // Stamped only now: whoever writes because of a reply must not do so with an earlier stamp.
         rpc.reply(kind: DataKind.requestBatchReply, to: message.header.request, on: message.link, at: now) {
             $0.writeBytes(replies.span)
         }
         if replies.count > RequestBatch.maximumByteCount { replies = WireWriter() }
+    }
+
+    /// Leaves a gap in the replies for a request that only lacks a poll; returns whether it does.
+    @inline(never)
+    private mutating func awaitsPoll(
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, wantsCopy: Bool, _ authority: Authority
+    ) -> Bool {
+        guard authority.recovery == nil, authority.isOrdered, replica.clock.latest < authority.deadline,
+            !polled.isFull, SharedPolls.mayDecide(request, key: key, at: replica)
+        else { return false }
+        let offset = OperationID(rawValue: UInt64(replies.count))
+        polled.append(request, key: key, operand: operand, named: offset, wantsCopy: wantsCopy)
+        return true
     }
 
     private mutating func serve(
@@ -85,7 +160,8 @@ struct RequestBatchServer: ~Copyable {
             if task.wantsNews, isWelcome, let holder = rpc.outbox(behind: link, in: replica.ownership) {
                 replica.willBeCopied(key, by: holder)
             }
-            isAnswered = isWelcome && read(key, fingerprint, from: source, part, at: wall)
+            isAnswered =
+                isWelcome && read(key, fingerprint, from: source, part, for: link, of: rpc.links, at: wall)
         case .update, .updateAndCopy:
             let rule = try reader.readUpdateRule()
             let operand = try reader.readOperand(of: rule)
@@ -99,7 +175,12 @@ struct RequestBatchServer: ~Copyable {
             } catch {
                 return write(.failed(error))
             }
-            guard isAnswered else { break }
+            guard isAnswered else {
+                isAnswered = awaitsPoll(
+                    KeyRequest(.update(rule, .one), fingerprint), key: key, operand: operand,
+                    wantsCopy: task.wantsCopy, authority)
+                break
+            }
             write(
                 .updated(decision.result), copying: task.wantsCopy ? decision.written : nil, decision.delta,
                 ofKey: key,
@@ -112,7 +193,12 @@ struct RequestBatchServer: ~Copyable {
                     script: script, isReadOnly: task == .readOnlyScript, forKey: key, in: fingerprint.slot,
                     authority,
                     at: wall, waking: &rpc.effects.wokenOutboxes)
-                guard let outcome else { break }
+                guard let outcome else {
+                    isAnswered = awaitsPoll(
+                        KeyRequest(.script(isReadOnly: task == .readOnlyScript, .one), fingerprint), key: key,
+                        operand: script, wantsCopy: task.wantsCopy, authority)
+                    break
+                }
                 let made = task.wantsCopy ? outcome.writes.first : nil
                 return write(
                     .decided(outcome.answers), copying: made?.version, made?.delta, ofKey: key,
@@ -127,12 +213,19 @@ struct RequestBatchServer: ~Copyable {
     /// Returns `false`, having written no reply, when the read is declined.
     private mutating func read(
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, from source: ReadSource, _ part: ValuePart,
-        at wall: WallTime
+        for link: LinkID, of links: borrowing LinkTable, at wall: WallTime
     ) -> Bool {
+        guard !isLate else { return postpone(byteCount: 0, on: link, of: links) }
         let (start, hadToldMarks, executor) = (replies.count, hasToldMarks, executor)
+        var withheldByteCount = 0
         let result = executor.read(key, fingerprint, from: source, part: part, at: wall) {
             metadata, stored, wholeByteCount in
-            guard stored.count <= Self.maximumValueByteCount else { return }
+            if _slowPath(stored.count > ReadPostponement.smallByteCount),
+                start + stored.count > Self.maximumByteCount
+                    || ReadPostponement.isTooLarge(byteCount: stored.count, on: link, of: links)
+            {
+                return withheldByteCount = stored.count
+            }
             if !hasToldMarks, executor.replica.kinship.isOld(metadata.version, at: wall) {
                 replies.write(RequestBatch.Reply.marks.rawValue)
                 replies.write(marks: marks)
@@ -143,13 +236,23 @@ struct RequestBatchServer: ~Copyable {
             replies.writeStoredForm(metadata: metadata, stored: stored)
         }
         switch result {
-        case .found: break
+        case .found:
+            if withheldByteCount > 0 { return postpone(byteCount: withheldByteCount, on: link, of: links) }
         case .missing: replies.write(RequestBatch.Reply.nothing.rawValue)
         case .unsettled, .obstructed:
             replies.truncate(to: start)
             hasToldMarks = hadToldMarks
         }
         return replies.count > start
+    }
+
+    /// Returns `false`, having written no reply, for a member of an older release.
+    @inline(never)
+    private mutating func postpone(byteCount: Int, on link: LinkID, of links: borrowing LinkTable) -> Bool {
+        guard links.capabilities(of: link).contains(.postponedReads) else { return false }
+        replies.write(RequestBatch.Reply.postponed.rawValue)
+        replies.writeCount(byteCount)
+        return true
     }
 
     private mutating func write(_ answer: CacheAnswer) {

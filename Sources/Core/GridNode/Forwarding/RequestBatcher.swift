@@ -11,8 +11,9 @@ import GridWire
 /// Gathers the requests that a loop has for each owner, sends them as one ``RequestBatch``, and completes them from its replies.
 ///
 /// While all goes well it keeps only the batch, whose buffers it uses again. A request that is declined begins anew as a
-/// ``SingleRequest``. One that is overdue, or whose connection is lost, is adopted by the ``WriteCoordinator`` as if it had been sent
-/// on its own; a read that any owner may answer is hedged.
+/// ``SingleRequest``. One whose member has stalled, or whose connection is lost, is adopted by the ``WriteCoordinator`` as if it had
+/// been sent on its own; a read that any owner may answer is hedged. A member that is merely busy keeps getting batches, since single
+/// requests would cost both sides several times as much.
 struct RequestBatcher: ~Copyable {
     typealias Key = GenerationalTable<Pending>.Key
 
@@ -122,8 +123,10 @@ struct RequestBatcher: ~Copyable {
         else { return false }
         switch request.action {
         case .read(.owners(let level), _):
-            guard case .one = level else { return false }
+            guard case .one = level, !request.readSize.isKnown else { return false }
             return !replica.owns(request.fingerprint.slot)
+        case .read where request.readSize.isKnown:
+            return false
         case .read(.primary, _):
             return isNear || !replica.recentWrites.hasUnordered(at: wall) || !mayOvertake(readOf: key)
         case .read(.ordered, _):
@@ -171,16 +174,15 @@ struct RequestBatcher: ~Copyable {
         }
     }
 
-    /// Returns `false` when the member takes no batches, or there is any doubt that it answers.
+    /// Returns `false` when the member takes no batches, or has stalled.
     private mutating func send(
         _ pending: inout Pending, as key: Key, hedgedBy reads: borrowing ReadCoordinator,
         over rpc: inout PeerRPC, at now: Moment
     ) -> Bool {
         let (address, age) = (pending.address, now.instant.elapsed(since: pending.beganAt))
-        let roundTrip = rpc.proximity.roundTrip(to: address)
         guard age < configuration.probeDelay, pending.ownership === replica.ownership,
             rpc.links.capabilities(at: address)?.contains(pending.batch.capabilities) == true,
-            rpc.links.probeStart(at: address).map({ now.instant < $0 + roundTrip }) ?? true
+            !rpc.isStalled(address, at: now)
         else { return false }
         // As for a single order: without another owner nobody could stand in.
         let allowance =
@@ -199,13 +201,7 @@ struct RequestBatcher: ~Copyable {
             let writeCount = pending.batch.items.count(where: \.request.isUpdate)
             zone.count(readCount: pending.batch.items.count - writeCount, writeCount: writeCount)
         }
-        var overdueAt = now.instant + configuration.probeDelay
-        if _slowPath(roundTrip != .zero) {
-            // A far member is probed as early as a near one, so that its silence is known as soon.
-            timetable.add((key, .probe), at: overdueAt)
-            overdueAt = overdueAt + min(roundTrip, configuration.silenceLimit)
-        }
-        timetable.add((key, .handOver), at: overdueAt)
+        timetable.add((key, .probe), at: now.instant + configuration.probeDelay)
         guard pending.batch.hasOwnerReads else { return true }
         let delay = reads.hedgeDelay(
             of: pending.node, count: pending.batch.items.count, in: pending.ownership)
@@ -265,12 +261,16 @@ struct RequestBatcher: ~Copyable {
                 rpc.complete(item.id, with: answer)
             case (.declined, .batched):
                 begin(index, of: pending, &reads, &writes, over: &rpc, at: now)
+            case (.postponed(let byteCount), .batched):
+                count -= 1
+                rpc.postpone(item.id, byteCount: byteCount)
             case (.unfinished(let answer, _), .batched):
                 let request = handOver(index, of: pending, &writes, over: &rpc, at: now)
                 writes.receive(answer, clock: clock, to: request, over: &rpc, at: now)
             case (.unfinished(let answer, let isMerged), .adopted(let request)):
                 writes.receive(answer, isMerged: isMerged, clock: clock, to: request, over: &rpc, at: now)
-            case (.declined, .adopted(let request)), (.told, .adopted(let request)):
+            case (.declined, .adopted(let request)), (.told, .adopted(let request)),
+                (.postponed, .adopted(let request)):
                 writes.receive(.again, clock: clock, to: request, over: &rpc, at: now)
             case (_, .hedged):
                 break
@@ -294,12 +294,19 @@ struct RequestBatcher: ~Copyable {
     ) {
         while let (key, task) = timetable.takeDue(at: now.instant) {
             guard var pending = sent[key] else { continue }
-            if task != .expire {
-                // Until the member shows that it is there, further requests go one by one.
-                rpc.probe(pending.address, at: now)
-                guard task != .probe else { continue }
-                release(&pending, from: 0, only: task, &reads, &writes, over: &rpc, at: now)
+            if task != .expire { rpc.probe(pending.address, at: now) }
+            switch task {
+            case .probe:
+                probeStandIns(for: pending, over: &rpc, at: now)
+                timetable.add((key, .handOver), at: now.instant)
+                continue
+            case .hedge: guard mayHedge(pending, key, over: &rpc, at: now) else { continue }
+            case .handOver: guard mustHandOver(pending, key, over: rpc, at: now) else { continue }
+            case .expire: break
             }
+            release(
+                &pending, from: 0, only: task == .handOver ? task : .hedge, &reads, &writes, over: &rpc,
+                at: now)
             if task == .expire || pending.fates.allSatisfy({ $0 == .hedged }) {
                 sent.remove(key)
                 rpc.take(pending.request)
@@ -316,6 +323,52 @@ struct RequestBatcher: ~Copyable {
     }
 
     // MARK: Giving requests up
+
+    /// They may be behind the same partition as the member of a batch, and a write has the time to wait for one silence only.
+    private func probeStandIns(for pending: borrowing Pending, over rpc: inout PeerRPC, at now: Moment) {
+        let ownership = pending.ownership
+        var nodes: [UInt16] = []
+        for item in pending.batch.items
+        where !item.task.isOwnerRead && nodes.count < ownership.addresses.count {
+            let slot = item.request.fingerprint.slot
+            for node in OrderRoute.candidates(for: slot, in: ownership, hasHelper: true)
+            where !nodes.contains(node) {
+                nodes.append(node)
+            }
+        }
+        for node in nodes where node != ownership.localIndex {
+            rpc.probe(ownership.addresses[Int(node)], at: now)
+        }
+    }
+
+    /// Whether the requests of an overdue batch have to be looked after one by one; if not, that is checked again soon.
+    private mutating func mustHandOver(
+        _ pending: borrowing Pending, _ key: Key, over rpc: borrowing PeerRPC, at now: Moment
+    )
+        -> Bool
+    {
+        let end = pending.beganAt + configuration.patience
+        if end <= now.instant || rpc.isStalled(pending.address, at: now) || !replica.acceptsRequests {
+            return true
+        }
+        timetable.add((key, .handOver), at: min(now.instant + configuration.probeDelay / 2, end))
+        return false
+    }
+
+    /// Charges the hedges of a batch to the budget; while that is empty, the reads wait until their member has stalled.
+    private mutating func mayHedge(
+        _ pending: borrowing Pending, _ key: Key, over rpc: inout PeerRPC, at now: Moment
+    )
+        -> Bool
+    {
+        let end = pending.beganAt + configuration.readTimeout
+        guard rpc.mayRetry(at: now) || end <= now.instant || rpc.isStalled(pending.address, at: now) else {
+            timetable.add((key, .hedge), at: min(now.instant + configuration.probeDelay / 2, end))
+            return false
+        }
+        rpc.retries.spend(retryCount: pending.batch.items.count(where: \.task.isOwnerRead))
+        return true
+    }
 
     private mutating func fail(
         _ pending: inout Pending, from start: Int, wasSent: Bool, _ reads: inout ReadCoordinator,

@@ -65,7 +65,7 @@ struct Disposal: Sendable {
 
     /// Whether the offer has to wait, and is tried again later: it would have the rest of an unfinished handoff sent twice.
     mutating func awaitsHandoff(through outboxes: [Outbox], at now: Instant) -> Bool {
-        guard slots == nil, outboxes.contains(where: \.isHandingOver) else { return false }
+        guard !hasOffered, outboxes.contains(where: \.isHandingOver) else { return false }
         continuesAt = now + Self.deliveryInterval
         return true
     }

@@ -28,6 +28,7 @@ struct PeerRPC: ~Copyable {
     var links: LinkTable
     /// What the plane has done; its components count here.
     var statistics = DataPlaneStatistics()
+    var retries = RetryBudget()
     /// The driver's buffer, which the plane lends for the time of one event.
     var effects = DataPlaneEffects()
 
@@ -119,6 +120,17 @@ struct PeerRPC: ~Copyable {
     mutating func complete(_ operation: OperationID, with answer: consuming CacheAnswer) {
         if case .failed = answer { statistics.failedOperationCount += 1 }
         effects.completed.append(CompletedOperation(operation: operation, answer: answer))
+    }
+
+    /// Has the caller of a read begin it again, with room for a value of that length.
+    mutating func postpone(_ operation: OperationID, byteCount: Int) {
+        let answer = CacheAnswer.failed(.postponed(ReadSize(byteCount: byteCount)))
+        effects.completed.append(CompletedOperation(operation: operation, answer: answer))
+    }
+
+    /// Whether the ``RetryBudget`` allows a hedge or a retry.
+    mutating func mayRetry(at now: Moment) -> Bool {
+        retries.allowsRetry(afterRequests: statistics.remoteOperationCount, at: now.instant)
     }
 
     /// Hands what was written to the connections.
@@ -263,6 +275,14 @@ struct PeerRPC: ~Copyable {
             && proximity.member(at: address).map(proximity.roundTrip(to:)) == .zero
         let handshakeTime = (isUnknown ? configuration.longestRoundTrip : roundTrip) * 2
         return min(start, handshakeStart) + handshakeTime + limit <= now.instant
+    }
+
+    /// Whether a member is silent, or has left a probe unanswered for longer than load or a CPU quota explains.
+    func isStalled(_ address: NodeAddress, at now: Moment) -> Bool {
+        guard let start = links.probeStart(at: address) else { return false }
+        guard links.isConnected(to: address) else { return isSilent(address, at: now) }
+        return start + (configuration.probeDelay + proximity.roundTrip(to: address)) * 2 <= now.instant
+            || isSilent(address, at: now)
     }
 
     /// Whether connecting to a member has just failed; a connection that is merely full does not count.

@@ -13,40 +13,43 @@ struct PartialAnswer {
     private(set) var answer: ReplicaAnswer
     /// The length of the value, if the answer holds only the part.
     private(set) var wholeByteCount: Int?
+    /// The length of what was too large to be copied; the answer is of no use then.
+    private(set) var withheldByteCount: Int?
 
     init(
         _ part: ValuePart, ofKey key: Span<UInt8>, in slot: KeySlot, at replica: Replica, countsAsRead: Bool,
-        at wall: WallTime
+        at wall: WallTime, isTooLarge: (_ byteCount: Int) -> Bool
     ) {
-        guard !part.isWhole else {
-            answer = replica.answer(forKey: key, in: slot, readAt: countsAsRead ? wall : nil)
-            return
-        }
         // Looked up before the store: what a handoff brings in between must not be reported as missing.
-        var (answer, wholeByteCount) = (ReplicaAnswer.nothing(isSettled: replica.isSettled(slot)), Int?.none)
+        answer = .nothing(isSettled: replica.isSettled(slot))
         let (store, fingerprint) = (replica.store, replica.fingerprint(of: key))
+        func take(_ metadata: EntryMetadata, _ bytes: Span<UInt8>, of byteCount: Int?, by held: inout Self) {
+            guard !isTooLarge(bytes.count) else { return held.withheldByteCount = bytes.count }
+            (held.answer, held.wholeByteCount) = (
+                .held(StoredForm(metadata: metadata, copying: bytes)), byteCount
+            )
+        }
         var compressed: Version?
         store.visitStoredEntry(forKey: key, fingerprint, readAt: countsAsRead ? wall : nil, extent: .outline)
         {
             metadata, stored in
-            var range = stored.indices
-            if stored.count > Self.longestWholeByteCount, !metadata.isTombstone {
+            if !part.isWhole, stored.count > Self.longestWholeByteCount, !metadata.isTombstone {
                 if case .raw = metadata.encoding {
-                    (range, wholeByteCount) = (part.range(inByteCount: stored.count), stored.count)
+                    let range = part.range(inByteCount: stored.count)
+                    return take(metadata, stored.extracting(range), of: stored.count, by: &self)
                 }
-                if case .lz4 = metadata.encoding { compressed = metadata.version }
+                if case .lz4 = metadata.encoding { return compressed = metadata.version }
             }
-            answer = .held(StoredForm(metadata: metadata, copying: stored.extracting(range)))
+            take(metadata, stored, of: nil, by: &self)
         }
-        if let version = compressed {
-            _ = store.visitEntry(forKey: key, fingerprint, part: part, at: wall) { bytes, outline in
-                guard outline.version == version else { return }
-                let metadata = EntryMetadata(version: version, expiry: outline.expiry)
-                (answer, wholeByteCount) = (
-                    .held(StoredForm(metadata: metadata, copying: bytes)), outline.byteCount
-                )
-            }
+        guard let version = compressed else { return }
+        _ = store.visitEntry(forKey: key, fingerprint, part: part, at: wall) { bytes, outline in
+            guard outline.version == version else { return }
+            take(
+                EntryMetadata(version: version, expiry: outline.expiry), bytes, of: outline.byteCount,
+                by: &self)
         }
-        (self.answer, self.wholeByteCount) = (answer, wholeByteCount)
+        // The entry has expired, or has changed between the two look-ups.
+        if wholeByteCount == nil, withheldByteCount == nil { answer = replica.answer(forKey: key, in: slot) }
     }
 }

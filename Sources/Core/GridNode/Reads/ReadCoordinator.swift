@@ -29,6 +29,8 @@ struct ReadCoordinator: ~Copyable {
         var isInspection = false
         /// Whether the owner is to tell when the key changes.
         var wantsNews = false
+        /// Whether the caller would begin it again; see ``ReadPostponement``.
+        var mayBePostponed = false
         var trace: TraceContext?
     }
 
@@ -45,6 +47,8 @@ struct ReadCoordinator: ~Copyable {
         var carried: StoredForm?
         /// The length of each version of which an answer holds only the part that was asked for.
         var wholeByteCounts: [(version: Version, count: Int)] = []
+        /// The length of what this node holds, if that is too large for a first attempt.
+        var withheldByteCount: Int?
 
         mutating func note(_ answer: ReplicaAnswer, wholeByteCount: Int?) {
             guard let wholeByteCount, let form = answer.form else { return }
@@ -63,11 +67,16 @@ struct ReadCoordinator: ~Copyable {
     private enum Task: Sendable {
         case expire
         case hedge
+        /// The same at no charge to the ``RetryBudget``, because an owner has nothing yet.
+        case hurry
         /// To ask again who owns the key.
         case askStrangers
         /// To look whether the primary is silent.
         case supervisePrimary
     }
+
+    /// A read keeps a copy of this node's own value while it waits, so a longer one has to be admitted by its size.
+    private static let largestOwnByteCount = 16 << 10
 
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
@@ -111,7 +120,9 @@ struct ReadCoordinator: ~Copyable {
         let slot = KeySlot(of: query.key.span)
         var read = Read(
             query: query, slot: slot, ownership: ownership, kinshipRevision: replica.kinship.revision)
-        var operation = operation(for: &read, avoiding: avoided, over: rpc, at: now)
+        var operation = operation(
+            for: &read, avoiding: avoided, hasTime: now.instant < end, over: rpc, at: now)
+        if let byteCount = read.withheldByteCount { return rpc.postpone(query.id, byteCount: byteCount) }
         let first = operation.start()
         read.operation = operation
         if replica.recentWrites.hasUnordered(at: now.wall) {
@@ -125,9 +136,11 @@ struct ReadCoordinator: ~Copyable {
         if operation.missingOwner != nil {
             timetable.add((key, .supervisePrimary), at: now.instant + configuration.probeDelay)
         }
-        let isHurried = rpc.spansZones && ownership.owns(slot) && !replica.isSettled(slot)
-        timetable.add(
-            (key, .hedge), at: now.instant + (isHurried ? .zero : hedging.delay(after: first, ownership)))
+        if rpc.spansZones, ownership.owns(slot), !replica.isSettled(slot) {
+            timetable.add((key, .hurry), at: now.instant)
+        } else {
+            timetable.add((key, .hedge), at: now.instant + hedging.delay(after: first, ownership))
+        }
         perform(first, of: key, over: &rpc, at: now)
     }
 
@@ -191,7 +204,7 @@ struct ReadCoordinator: ~Copyable {
         hedging.noteAnswer(of: node, in: ownership, after: now.instant.elapsed(since: sentAt))
         // Between zones there is no time to ask the members in turn for a slot that is not synced.
         if rpc.spansZones, answer == .nothing(isSettled: false) {
-            timetable.add((key, .hedge), at: now.instant)
+            timetable.add((key, .hurry), at: now.instant)
         }
         // Former owners are asked on purpose.
         if !isOwner, ownership.table.owns(node, slot) {
@@ -203,6 +216,15 @@ struct ReadCoordinator: ~Copyable {
         advance(key, over: &rpc, at: now) { $0.receive(answer, from: node, isOwner: isOwner) }
     }
 
+    /// A node that was asked has postponed the read; returns `false` if it was not allowed to.
+    mutating func postpone(_ key: Key, byteCount: Int, over rpc: inout PeerRPC) -> Bool {
+        guard reads.read(key, { $0.query.mayBePostponed }) == true, let id = end(key, over: &rpc) else {
+            return false
+        }
+        rpc.postpone(id, byteCount: byteCount)
+        return true
+    }
+
     /// A node that was asked cannot answer.
     mutating func fail(_ node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment) {
         advance(key, over: &rpc, at: now) { $0.fail(node) }
@@ -211,7 +233,8 @@ struct ReadCoordinator: ~Copyable {
     mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
         while let (key, task) = timetable.takeDue(at: now.instant) {
             switch task {
-            case .hedge: advance(key, over: &rpc, at: now) { $0.hedge() }
+            case .hedge: hedge(key, over: &rpc, at: now)
+            case .hurry: advance(key, over: &rpc, at: now) { $0.hedge() }
             case .askStrangers: askStrangers(of: key, over: &rpc, at: now)
             case .supervisePrimary: supervisePrimary(of: key, over: &rpc, at: now)
             case .expire:
@@ -232,7 +255,8 @@ struct ReadCoordinator: ~Copyable {
 
     /// The read as the owners under its ownership can answer it.
     private func operation(
-        for read: inout Read, avoiding avoided: NodeAddress? = nil, over rpc: borrowing PeerRPC,
+        for read: inout Read, avoiding avoided: NodeAddress? = nil, hasTime: Bool = true,
+        over rpc: borrowing PeerRPC,
         at now: Moment
     )
         -> ReadOperation
@@ -242,15 +266,18 @@ struct ReadCoordinator: ~Copyable {
         let required = level.requiredAnswers(ownerCount: ownership.table.ownerCount)
         // If one answer is enough, this node's own memory has been read already.
         let countsAsRead = localIndex != nil && (required > 1 || avoided != nil)
-        let key = read.query.key
+        let (key, isFirstAttempt) = (read.query.key, read.query.mayBePostponed && read.operation == nil)
         let held = PartialAnswer(
-            read.query.part, ofKey: key.span, in: slot, at: replica, countsAsRead: countsAsRead, at: now.wall)
+            read.query.part, ofKey: key.span, in: slot, at: replica, countsAsRead: countsAsRead, at: now.wall
+        ) { isFirstAttempt && $0 > Self.largestOwnByteCount }
         let own = held.answer
+        read.withheldByteCount = held.withheldByteCount
         read.note(own, wholeByteCount: held.wholeByteCount)
         var owners = ownership.nearestOwners(of: slot)
-        for _ in owners.indices.dropFirst() {
+        // The timeout of a read that has no time left is to name the member that it has waited for.
+        for _ in owners.indices.dropFirst() where hasTime {
             let address = ownership.addresses[Int(owners[0])]
-            guard address == avoided || rpc.spansZones && rpc.isSilent(address, at: now) else { break }
+            guard address == avoided || rpc.isStalled(address, at: now) else { break }
             owners.append(owners.removeFirst())
         }
         // A majority need not include the only owner that is sure to have every acknowledged write.
@@ -296,7 +323,8 @@ struct ReadCoordinator: ~Copyable {
                 ) { writer in
                     writer.writeCountedBytes(query.key.span)
                     writer.write(UInt8(query.wantsNews ? 1 : 0))
-                    if !query.part.isWhole { writer.write(query.part) }
+                    if !query.part.isWhole || query.mayBePostponed { writer.write(query.part) }
+                    if query.mayBePostponed { writer.write(UInt8(1)) }
                 }
                 if let request {
                     rpc.zone(at: ownership.addresses[Int(node)])?.count(readCount: 1, writeCount: 0)
@@ -306,6 +334,19 @@ struct ReadCoordinator: ~Copyable {
                 }
             }
         }
+    }
+
+    /// Asks one more owner if the budget allows it, or if a member that was asked has stalled; otherwise it waits a little longer.
+    private mutating func hedge(_ key: Key, over rpc: inout PeerRPC, at now: Moment) {
+        guard let (awaited, ownership) = reads.read(key, { ($0.operation?.awaitedNodes ?? [], $0.ownership) })
+        else { return }
+        let addresses = awaited.map { ownership.addresses[Int($0)] }
+        for address in addresses { rpc.probe(address, at: now) }
+        guard rpc.mayRetry(at: now) || addresses.contains(where: { rpc.isStalled($0, at: now) }) else {
+            return timetable.add((key, .hedge), at: now.instant + configuration.probeDelay / 2)
+        }
+        rpc.retries.spend(retryCount: 1)
+        advance(key, over: &rpc, at: now) { $0.hedge() }
     }
 
     /// A busy primary is waited for, and a silent one is not.
@@ -418,10 +459,14 @@ struct ReadCoordinator: ~Copyable {
     }
 
     private mutating func complete(_ key: Key, with answer: CacheAnswer, over rpc: inout PeerRPC) {
-        guard let read = reads.remove(key) else { return }
+        if let id = end(key, over: &rpc) { rpc.complete(id, with: answer) }
+    }
+
+    private mutating func end(_ key: Key, over rpc: inout PeerRPC) -> OperationID? {
+        guard let read = reads.remove(key) else { return nil }
         for request in read.requests { rpc.take(request) }
         timetable.skip { [reads] in !reads.contains($0.key) }
-        rpc.complete(read.query.id, with: answer)
+        return read.query.id
     }
 
     /// For people who want to know where copies differ, a deleted or expired entry is told, too.

@@ -5,6 +5,9 @@ import GridStore
 
 /// Gives the newest version that a read has found, with its own stamp, to the owners that were found without it.
 struct ReadRepair: Sendable {
+    /// A repair counts once more against the budget for every so many bytes.
+    private static let bytesPerRepair = 16 << 10
+
     private let replica: Replica
     private var budget: RateLimit
 
@@ -39,6 +42,7 @@ struct ReadRepair: Sendable {
         var count: UInt64 = 0
         for node in stale where owners.contains(node) && budget.take(at: now.instant) {
             guard let outbox = read.ownership.outboxes[Int(node)] else { continue }
+            budget.spend(form.bytes.count / Self.bytesPerRepair)
             let admission =
                 isHeld
                 ? outbox.enqueue(key.span, in: read.slot, version: form.metadata.version, isRepetition: true)

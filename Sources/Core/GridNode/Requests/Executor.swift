@@ -49,21 +49,42 @@ package struct Executor: Sendable {
             return replica.localAnswer(forKey: key, request.fingerprint, part: part, at: wall)
         case .read(let source, _):
             return answer(forKey: key, request.fingerprint, from: source, at: wall)
-        case .script(let isReadOnly, let concern):
-            guard !concern.demandsOwners, replica.servesUsers else { return nil }
-            let slot = request.fingerprint.slot
+        case .script(_, let concern):
+            guard !concern.demandsOwners else { return nil }
             do throws(OperationFailure) {
-                let outcome = try execute(
-                    script: operand, isReadOnly: isReadOnly, forKey: key, in: slot, Authority(), at: wall,
-                    waking: &woken)
-                guard let outcome else { return nil }
-                if !outcome.writes.isEmpty {
-                    noteOwnWrite(in: slot, mayRemove: true, isOrdered: true, at: wall)
-                }
-                return .decided(outcome.answers)
+                return try answer(request, key: key, operand: operand, Authority(), at: wall, waking: &woken)
             } catch {
                 return .failed(error)
             }
+        }
+    }
+
+    /// Decides a script or a conditional change of concern `one` as the primary.
+    func answer(
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, _ authority: Authority,
+        at wall: WallTime,
+        waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> CacheAnswer? {
+        guard replica.servesUsers else { return nil }
+        let slot = request.fingerprint.slot
+        switch request.action {
+        case .read:
+            return nil
+        case .update(let rule, _):
+            var decision = decision(rule, at: wall)
+            guard
+                try execute(
+                    &decision, operand: operand, forKey: key, request.fingerprint, authority, waking: &woken)
+            else { return nil }
+            noteOwnWrite(in: slot, mayRemove: rule.mayRemove, isOrdered: true, at: wall)
+            return .updated(decision.result)
+        case .script(let isReadOnly, _):
+            let outcome = try execute(
+                script: operand, isReadOnly: isReadOnly, forKey: key, in: slot, authority, at: wall,
+                waking: &woken)
+            guard let outcome else { return nil }
+            if !outcome.writes.isEmpty { noteOwnWrite(in: slot, mayRemove: true, isOrdered: true, at: wall) }
+            return .decided(outcome.answers)
         }
     }
 

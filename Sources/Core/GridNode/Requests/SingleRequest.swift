@@ -19,6 +19,8 @@ struct SingleRequest {
         var wantsNews = false
         /// Whether the ``ChangeWatch`` has to hear of the next change of the key.
         var isWatched = false
+        /// See ``ReadPostponement``.
+        var mayBePostponed = false
 
         /// A batch asks for news only of a key that has a reservation in the near cache.
         func fitIntoBatch(withTicket hasTicket: Bool) -> Bool {
@@ -44,7 +46,7 @@ struct SingleRequest {
         }
         let query = ReadCoordinator.Query(
             id: id, key: key, level: level, part: part, floor: options.floor, wantsNews: options.wantsNews,
-            trace: options.trace)
+            mayBePostponed: options.mayBePostponed, trace: options.trace)
         let end = beganAt + configuration.readTimeout
         reads.begin(
             query, under: replica.ownership, until: end, avoiding: now.instant < end ? avoided : nil,

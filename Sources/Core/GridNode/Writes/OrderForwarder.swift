@@ -157,8 +157,12 @@ struct OrderForwarder: ~Copyable {
         return request
     }
 
-    /// Tries again soon after an answer that is no decision, or passes it on to the peer that is to do so.
-    mutating func retry(_ order: consuming Order, after answer: OrderAnswer, at now: Moment) -> OrderStep? {
+    /// Tries again after an answer that is no decision, or passes it on to the peer that is to do so.
+    ///
+    /// A retry that the ``RetryBudget`` does not cover waits longer.
+    mutating func retry(
+        _ order: consuming Order, after answer: OrderAnswer, over rpc: inout PeerRPC, at now: Moment
+    ) -> OrderStep? {
         let isPassedUp = if case .peer(_, _, .current) = order.client { true } else { false }
         let age = now.instant.elapsed(since: order.beganAt)
         let mayGoOn: Bool
@@ -181,7 +185,11 @@ struct OrderForwarder: ~Copyable {
             }
             if age >= configuration.writeTimeout / 2 { order.terms.insists = true }
         }
-        guard !mayGoOn else { return pause(order, at: now) }
+        guard !mayGoOn else {
+            let isCovered = rpc.mayRetry(at: now)
+            if isCovered { rpc.retries.spend(retryCount: 1) }
+            return pause(order, atLeast: isCovered ? .zero : configuration.probeDelay / 2, at: now)
+        }
         let isDoubtUnknown = order.terms.doubt == nil && (order.history.doubt != nil || answer == .inDoubt)
         return isDoubtUnknown ? timeOut(order) : .answer(order, answer)
     }
@@ -524,10 +532,12 @@ struct OrderForwarder: ~Copyable {
         return sent
     }
 
-    private mutating func pause(_ order: consuming Order, at now: Moment) -> OrderStep? {
+    private mutating func pause(_ order: consuming Order, atLeast shortest: Duration = .zero, at now: Moment)
+        -> OrderStep?
+    {
         let delay = min(.milliseconds(1 << min(order.history.retryCount, 8)), Self.longestPause)
         order.history.retryCount += 1
-        let dueAt = min(now.instant + delay, order.endsAt)
+        let dueAt = min(now.instant + max(delay, shortest), order.endsAt)
         timetable.add(attempts.insert(.pausing(order)), at: dueAt)
         return nil
     }

@@ -24,16 +24,21 @@ struct OrderRoute {
     init(of order: Order, in ownership: Ownership, by relay: UInt16? = nil) {
         self.ownership = ownership
         passedOver = order.terms.passedOver
-        var candidates = Array(ownership.ordering.owners(of: order.slot))
-        if order.decision.isPlainRead {
-            candidates = Array(candidates.prefix(1))
-        } else if order.isForUser, !order.terms.insists,
-            let place = candidates.firstIndex(where: { $0 == ownership.localIndex }), place > 0
-        {
-            let others = candidates[(place + 1)...] + ownership.bystanders(of: order.slot, limit: 1)
+        let isRead = order.decision.isPlainRead
+        var candidates = Self.candidates(
+            for: order.slot, in: ownership, hasHelper: !isRead && order.isForUser && !order.terms.insists)
+        if isRead { candidates = Array(candidates.prefix(1)) }
+        self.candidates = relay.map { [$0] + candidates } ?? candidates
+    }
+
+    /// The owners of a slot; with `hasHelper` another member comes before this node, unless this node is the primary.
+    static func candidates(for slot: KeySlot, in ownership: Ownership, hasHelper: Bool) -> [UInt16] {
+        var candidates = Array(ownership.ordering.owners(of: slot))
+        if hasHelper, let place = candidates.firstIndex(where: { $0 == ownership.localIndex }), place > 0 {
+            let others = candidates[(place + 1)...] + ownership.bystanders(of: slot, limit: 1)
             if let helper = others.first { candidates.insert(helper, at: place) }
         }
-        self.candidates = relay.map { [$0] + candidates } ?? candidates
+        return candidates
     }
 
     /// The first member that may answer; `nil` when all are out of reach.

@@ -145,6 +145,9 @@ struct WriteCoordinator: ~Copyable {
             step = .answer(order, .decided(.failed(refusal)))
         } else if replica.ownership.ordering.ownerCount == 0 || replica.ownership.localIndex == nil {
             step = .answer(order, .notPrimary)
+        } else if sent.decision.isPlainRead, now.wall > sent.terms.deadline.wall + configuration.readTimeout {
+            // The sender has given it up. If this node's clock is wrong instead, the next attempt goes by that clock.
+            step = .answer(order, .again)
         } else {
             step = .route(order)
         }
@@ -272,7 +275,7 @@ struct WriteCoordinator: ~Copyable {
             case .fetchCopies(let order, let answer, let source):
                 next = poll.begin(order, because: .copying(answer), source: source, over: &rpc, at: now)
             case .retry(let order, let answer):
-                next = forwarder.retry(order, after: answer, at: now)
+                next = forwarder.retry(order, after: answer, over: &rpc, at: now)
             case .pace(let order, let answer):
                 pace(order, answer, over: &rpc, at: now)
             case .answer(let order, var answer):

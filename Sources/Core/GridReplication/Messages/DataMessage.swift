@@ -110,6 +110,12 @@ package enum DataKind {
     package static let drain: UInt8 = 92
     /// The answer to that: the fingerprint of the receiver's placement, or 0 if that has changed meanwhile.
     package static let drainAnswer: UInt8 = 93
+    /// Asks for some keys whether the receiver holds an entry of them.
+    package static let sharedPoll: UInt8 = 94
+    /// The answer to that: a byte for each key, which is 0 if it holds none.
+    package static let sharedPollAnswer: UInt8 = 95
+    /// The answer to a ``read`` that may be postponed, and is: the length of the value, or 0 if that was not looked up.
+    package static let readPostponed: UInt8 = 97
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
@@ -118,7 +124,7 @@ package enum DataKind {
     package static func isAnswer(_ kind: UInt8) -> Bool {
         !isRequest(kind) && (replicated...changesAnswer).contains(kind) && kind != replicateWithDeltas + 1
             && kind != news && kind != replicateIndirectly && kind != trace || kind == recallAnswer
-            || kind == drainAnswer
+            || kind == drainAnswer || kind == sharedPollAnswer || kind == readPostponed
     }
 }
 

@@ -37,6 +37,8 @@ extension WireWriter {
             write(FailureTag.clockTooFarAhead)
         case .overloaded(let pending, let maximum):
             write(tag: FailureTag.overloaded, pending, maximum)
+        case .postponed:
+            preconditionFailure("only the entry node postpones a read")
         case .shuttingDown:
             write(FailureTag.shuttingDown)
         case .notReady:

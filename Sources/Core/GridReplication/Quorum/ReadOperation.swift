@@ -93,6 +93,9 @@ package struct ReadOperation: Sendable {
         return .ask([first] + further)
     }
 
+    /// The nodes that were asked and have not answered.
+    package var awaitedNodes: [UInt16] { waitingFor }
+
     /// The awaited owner, while its answer is missing.
     package var missingOwner: UInt16? { awaited.flatMap { waitingFor.contains($0) ? $0 : nil } }
 

@@ -14,6 +14,7 @@ package struct KeyRequest: Sendable {
 
     package var action: Action
     package let fingerprint: KeyFingerprint
+    package var readSize = ReadSize.ignored
 
     package init(_ action: Action, _ fingerprint: KeyFingerprint) {
         self.action = action
@@ -30,11 +31,9 @@ package struct KeyRequest: Sendable {
     }
 }
 
-/// Begins a request, whose answer is to come with `ticket`; the bytes are valid during the call only.
-package typealias RequestSink = (KeyRequest, _ key: Span<UInt8>, _ operand: Span<UInt8>, _ ticket: Int) ->
-    Void
-
-/// The same, but it returns `false` for a request that it has no room for.
+/// Begins a request, whose answer is to come with `ticket`, or returns `false` if it has no room for it.
+///
+/// The bytes are valid during the call only.
 package typealias RequestOffer = (KeyRequest, _ key: Span<UInt8>, _ operand: Span<UInt8>, _ ticket: Int) ->
     Bool
 
@@ -63,7 +62,7 @@ extension CacheRequest {
     }
 
     /// Copies the requests that `feed` hands over.
-    package static func copies(_ feed: (RequestSink) -> Void) -> [(
+    package static func copies(_ feed: (RequestOffer) -> Void) -> [(
         request: CacheRequest, part: ValuePart, ticket: Int
     )] {
         var requests: [(request: CacheRequest, part: ValuePart, ticket: Int)] = []
@@ -72,6 +71,7 @@ extension CacheRequest {
             let copy = CacheRequest(
                 request.action, key: [UInt8](copying: key), operand: [UInt8](copying: operand))
             requests.append((copy, part, ticket))
+            return true
         }
         return requests
     }

@@ -30,6 +30,8 @@ package enum OperationFailure: Error, Hashable, Sendable {
     case notAString
     /// The primary is full, and its eviction policy lets it make no room. Nothing changed.
     case outOfMemory
+    /// A read of ``ReadSize/unknown`` size is to begin again with this size, once there is room for it. No user is told this.
+    case postponed(ReadSize)
 }
 
 extension OperationFailure {
@@ -46,7 +48,7 @@ extension OperationFailure {
         case .ownersUnreachable: true
         case .clockTooFarAhead: true
         case .stalenessUnproven, .outdated, .invalidKey, .valueTooLarge, .overloaded, .shuttingDown,
-            .notReady, .needsUpgrade, .notAString, .outOfMemory:
+            .notReady, .needsUpgrade, .notAString, .outOfMemory, .postponed:
             false
         }
     }

@@ -61,6 +61,16 @@ package struct RESPParser: Sendable {
         }
     }
 
+    /// About how many bytes of the request that is being received are still to come.
+    ///
+    /// A few further arguments are taken for options, and many for as long as the earlier ones are on average.
+    var missingByteCount: Int {
+        guard case .inArguments(let remaining, let byteCount) = state else { return 0 }
+        let end = position + (byteCount ?? 0) + 2
+        let further = remaining > 5 ? (end - request.start) / (request.count + 1) * (remaining - 1) : 0
+        return max(0, end - request.buffer.count) + further
+    }
+
     /// Adds bytes in the order in which they were received.
     package mutating func receive(_ bytes: Span<UInt8>) {
         if !holdsRequest { releaseRequest() }
@@ -70,9 +80,11 @@ package struct RESPParser: Sendable {
     }
 
     /// Gives back the room that a long request has left in the buffer.
-    mutating func releaseMemory() {
+    mutating func releaseMemory(above byteCount: Int) {
+        guard request.buffer.capacity > byteCount else { return }
         discardReleased()
-        guard request.buffer.capacity > max(128 << 10, 2 * request.buffer.count) else { return }
+        // An array that has just grown has a little more than twice its count.
+        guard request.buffer.capacity > 3 * request.buffer.count else { return }
         let buffer = request.buffer
         request.buffer = [UInt8](copying: buffer.span)
     }

@@ -63,6 +63,8 @@ package struct RESPWriter: Sendable {
         buffer.removeFirst(byteCount)
     }
 
+    mutating func releaseMemory(above byteCount: Int) { buffer.releaseMemory(above: byteCount) }
+
     /// Adds what another writer wrote.
     mutating func append(_ other: RESPWriter) {
         buffer.append(copying: other.buffer.span)

@@ -11,6 +11,8 @@ struct ClientState: Sendable {
     /// Which connection this is.
     let connection: ClientConnection
     let configuration: SessionConfiguration
+    /// That of the configuration, or less while the session is frugal.
+    var outputHighWaterByteCount: Int
     let facilities: ClientFacilities
     /// Who the client is; `nil` until it has authenticated, if it has to.
     private(set) var user: User?
@@ -75,6 +77,7 @@ struct ClientState: Sendable {
     ) {
         self.connection = connection
         self.configuration = configuration
+        outputHighWaterByteCount = configuration.outputHighWaterByteCount
         self.facilities = facilities
         (writeConcern, weakestConcern) = (configuration.writeConcern, configuration.writeConcern)
         writes = WriteTrail(at: facilities.replica)

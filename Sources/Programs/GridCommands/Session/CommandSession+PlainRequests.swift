@@ -124,7 +124,7 @@ extension CommandSession {
         _ request: PlainRequest, in bytes: Span<UInt8>, _ fingerprint: KeyFingerprint, by replica: Replica,
         at now: WallTime
     ) -> Bool {
-        guard client.reply.byteCount < client.configuration.outputHighWaterByteCount else { return false }
+        guard client.reply.byteCount < client.outputHighWaterByteCount else { return false }
         // The request was read from these bytes, so its key lies within them.
         let key = unsafe bytes.extracting(unchecked: request.key)
         if request.command == .get {

@@ -13,7 +13,7 @@ package import GridStore
 ///     while true {
 ///         switch session.next(at: now) {
 ///         case .performAll(let requests): …; session.resume(with: answers)
-///         case .dispatch: session.takeRequests(begin), go on; later session.resume(with: answer, for: ticket)
+///         case .dispatch: session.offerRequests(to: begin), go on; later session.resume(with: answer, for: ticket)
 ///         case .resubscribe(let changes): …
 ///         case .track(let keys): …
 ///         case .monitor: …
@@ -101,6 +101,9 @@ package struct CommandSession: ~Copyable {
     /// Whether the client has yet to say who it is.
     package var isAnonymous: Bool { client.user == nil }
 
+    /// Whether it waits for answers that come within the timeouts of requests.
+    package var hasRequestsUnderWay: Bool { !pipeline.isEmpty || phase.awaitsRequests }
+
     /// How many received bytes are still kept: requests that wait, and the part of one that has arrived.
     package var bufferedByteCount: Int { parser.bufferedByteCount }
 
@@ -148,7 +151,7 @@ package struct CommandSession: ~Copyable {
             if heldPushes.hasInvalidations, !isWithinCommand { writeInvalidations() }
             if case .closing = phase { return .close }
             if case .aborted = phase { return .abort }
-            guard outputByteCount < client.configuration.outputHighWaterByteCount else {
+            guard outputByteCount < client.outputHighWaterByteCount else {
                 return .deliverOutput
             }
             if !pipeline.isEmpty, followUp == nil {
@@ -377,27 +380,15 @@ package struct CommandSession: ~Copyable {
         return .performAll(requests.map { client.transaction.guarding($0) })
     }
 
-    /// Hands over the requests of a ``SessionStep/dispatch``; `begin` must not call the session.
-    package mutating func takeRequests(_ begin: RequestSink) {
-        pipeline.offerRequests { request, key, operand, ticket in
-            begin(request, key, operand, ticket)
-            return true
-        }
-    }
-
-    /// The same up to a request that is refused, after which the session ``isThrottled``.
+    /// Hands over the requests of a ``SessionStep/dispatch`` until one is refused, after which the session ``isThrottled``.
+    ///
+    /// `begin` must not call the session.
     package mutating func offerRequests(to begin: RequestOffer) { pipeline.offerRequests(to: begin) }
 
     /// Whether the session begins no further commands, until its driver says otherwise.
     package var isThrottled: Bool {
         get { pipeline.isThrottled }
         set { pipeline.isThrottled = newValue }
-    }
-
-    /// Shrinks the buffers of a session that has to wait.
-    package mutating func releaseMemory() {
-        parser.releaseMemory()
-        pipeline.releaseMemory()
     }
 
     /// Takes the answer to a request that was dispatched; returns whether to go on with ``next(at:using:)``.

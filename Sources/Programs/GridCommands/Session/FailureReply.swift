@@ -51,6 +51,8 @@ extension CommandError {
             self.init(
                 "TRYAGAIN no owner can prove that it has every write up to the staleness bound"
                     + "\(Self.list(holders, as: "waiting for")); \(consequence)")
+        case .postponed:
+            preconditionFailure("a postponed read begins again")
         case .notAString:
             self = .wrongType
         case .outOfMemory:

@@ -45,7 +45,7 @@ struct KeyedRun: ~Copyable {
         var found = InlineArray<16, Found>(repeating: Found())
         let foundCount = readAhead(&parser, into: &found)
         var (count, position) = (0, parser.position)
-        while count < foundCount, client.reply.byteCount < client.configuration.outputHighWaterByteCount {
+        while count < foundCount, client.reply.byteCount < client.outputHighWaterByteCount {
             let next = found[count]
             parser.request.select(next.ranges, from: position)
             guard

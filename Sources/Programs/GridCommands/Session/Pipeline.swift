@@ -11,7 +11,8 @@ import GridStore
 ///
 /// Nothing follows a script that may need other keys than its own. If the primary declines a script, the session runs it.
 ///
-/// Memory is bounded: reads are begun by what the latest values weighed, and a value that comes too early is read again.
+/// Memory is bounded: reads are begun by what the latest values weighed, a postponed read by the length that it has learned, and a
+/// value that comes too early is read again.
 struct Pipeline: Sendable {
     /// A command whose reply is not written yet.
     private struct Command: Sendable {
@@ -37,10 +38,9 @@ struct Pipeline: Sendable {
     }
 
     private struct Step: Sendable {
-        let request: KeyRequest
+        var request: KeyRequest
         let isUpdate: Bool
         var state: State
-        var mayRepeat = true
         var byteCount = 0
         /// Where they lie among all bytes that the transcript has ever had.
         var key = 0..<0
@@ -53,6 +53,9 @@ struct Pipeline: Sendable {
     private static var maximumScriptCount: Int { 16 }
     /// How many bytes may be held, and how many of values may be on their way.
     private static var maximumByteCount: Int { 4 << 20 }
+    private static var frugalLimits: (byteCount: Int, stepCount: Int) { (32 << 10, 48) }
+    /// About what a step takes in the arrays, with its command and its answer.
+    private static var stepByteCount: Int { 320 }
     /// What a value is taken to weigh until some have come.
     private static var assumedByteCount: Int { 128 << 10 }
 
@@ -61,8 +64,6 @@ struct Pipeline: Sendable {
     /// The requests of the commands as they were received: the steps borrow their bytes from it, and so does the slow log.
     private var transcript = ByteBuffer()
     private var firstByte = 0
-    /// How long the transcript has been since its memory was last released.
-    private var peakByteCount = 0
     /// How many bytes have been removed from the front of the transcript.
     private var removedTranscriptCount = 0
     /// Where the command that is being added begins in the transcript, and its first step.
@@ -83,6 +84,17 @@ struct Pipeline: Sendable {
     private var isClosed = false
     /// Whether a request has been refused for now; nothing is begun or added meanwhile.
     var isThrottled = false
+    /// Whether it holds as little as it can, because the node is short of buffers.
+    var isFrugal: Bool {
+        get { byteLimit < Self.maximumByteCount }
+        set {
+            (byteLimit, stepLimit) =
+                newValue ? Self.frugalLimits : (Self.maximumByteCount, Self.maximumStepCount)
+        }
+    }
+    private var byteLimit = Self.maximumByteCount
+    private var stepLimit = Self.maximumStepCount
+    /// The bytes of its requests, here and on their way, and of the answers that have come.
     private var heldByteCount = 0
     /// What is still in the arrays of commands that have been replied to.
     private var removedByteCount = 0
@@ -93,14 +105,19 @@ struct Pipeline: Sendable {
 
     var isEmpty: Bool { commands.isEmpty }
 
+    /// About how much memory it needs for what is under way.
+    var byteCount: Int { heldByteCount + stepCount * Self.stepByteCount }
+
+    var stepCount: Int { steps.count - firstStep }
+
     /// Whether so many bytes of replies had better wait for those that the client has asked for at the same time.
     func gathers(byteCount: Int) -> Bool { !isEmpty && !hasAnsweredBurst && byteCount < 16 << 10 }
 
     mutating func noteOutputSent() { hasAnsweredBurst = false }
 
     func hasRoom(forStepCount count: Int) -> Bool {
-        !isClosed && !isThrottled && steps.count - firstStep + count <= Self.maximumStepCount
-            && heldByteCount < Self.maximumByteCount
+        !isClosed && !isThrottled && stepCount + count <= stepLimit
+            && heldByteCount < byteLimit
     }
 
     var hasRoomForScript: Bool { scriptCount < Self.maximumScriptCount && hasRoom(forStepCount: 1) }
@@ -139,6 +156,8 @@ struct Pipeline: Sendable {
         if answers.count == steps.count { answers.append(.missing) }
         if isUpdate { openUpdateCount += 1 }
         if isBlocked { blockedCount += 1 }
+        var request = request
+        request.readSize = .unknown
         let step = Step(
             request: request, isUpdate: isUpdate, state: isBlocked ? .blocked : .ready,
             key: keep(key, spelling: spelling), operand: keep(operand, spelling: spelling))
@@ -197,7 +216,7 @@ struct Pipeline: Sendable {
         guard cursor < steps.count, !isThrottled else { return false }
         guard !steps[cursor].isUpdate else { return true }
         let isFirst = isOfFirstCommand(cursor)
-        return sentReadCount * valueByteCount + (isFirst ? 0 : heldByteCount) < Self.maximumByteCount
+        return sentReadCount * valueByteCount + (isFirst ? 0 : heldByteCount) < byteLimit
             || sentReadCount == 0 && isFirst
     }
 
@@ -257,9 +276,10 @@ struct Pipeline: Sendable {
     }
 
     private mutating func isToBeRepeated(_ index: Int, _ answer: CacheAnswer, _ byteCount: Int) -> Bool {
-        if case .failed(.timedOut) = answer {
-            // It may have waited behind long values.
-            return valueByteCount > Self.assumedByteCount && exchange(&steps[index].mayRepeat, with: false)
+        if case .failed(.postponed(let size)) = answer {
+            steps[index].request.readSize = size
+            valueByteCount = max(size.byteCount, valueByteCount)
+            return true
         }
         valueByteCount = max(byteCount, valueByteCount - valueByteCount / 8)
         return heldByteCount + byteCount > 2 * Self.maximumByteCount && byteCount > 0
@@ -331,7 +351,7 @@ struct Pipeline: Sendable {
         heldByteCount -= byteCount
         removedByteCount += byteCount
         (firstCommand, firstStep) = (firstCommand + 1, range.upperBound)
-        if firstCommand == commands.count || firstStep >= Self.maximumStepCount
+        if firstCommand == commands.count || firstStep >= stepLimit
             || removedByteCount > max(heldByteCount, Self.maximumByteCount / 16)
         {
             compact()
@@ -375,15 +395,15 @@ struct Pipeline: Sendable {
         return rest
     }
 
-    /// Gives back the room that long requests have left in the transcript.
-    mutating func releaseMemory() {
-        guard max(peakByteCount, transcript.count) - (transcript.count - firstByte) >= 128 << 10 else {
-            return
+    /// Gives back the room that long requests and long pipelines have left.
+    mutating func releaseMemory(above byteCount: Int) {
+        if steps.capacity > max(byteCount / Self.stepByteCount, 4 * stepLimit) {
+            compact()
+            (commands, steps, answers) = (commands.map(\.self), steps.map(\.self), answers.map(\.self))
         }
+        guard transcript.capacity > max(byteCount, 3 * (transcript.count - firstByte)) else { return }
         compact()
-        var exact = ByteBuffer()
-        exact.append(copying: transcript.span)
-        (transcript, peakByteCount) = (exact, exact.count)
+        transcript.releaseMemory(above: byteCount)
     }
 
     /// Frees what has been replied to; an idle client keeps little memory.
@@ -392,7 +412,6 @@ struct Pipeline: Sendable {
         steps.removeFirst(firstStep)
         if !isEmpty { answers.removeFirst(firstStep) }
         (firstTicket, cursor) = (firstTicket + firstStep, max(0, cursor - firstStep))
-        peakByteCount = max(peakByteCount, transcript.count)
         transcript.removeFirst(firstByte)
         removedTranscriptCount += firstByte
         (firstCommand, firstStep, firstByte, removedByteCount) = (0, 0, 0, 0)

@@ -22,6 +22,14 @@ enum SessionPhase {
         }
     }
 
+    /// Whether those are answers to requests for keys.
+    var awaitsRequests: Bool {
+        switch self {
+        case .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp: true
+        case .ready, .awaitingSurvey, .awaitingAdministration, .blocked, .closing, .aborted: false
+        }
+    }
+
     /// What is needed of the values that are awaited.
     var awaitedPart: ValuePart {
         switch self {

@@ -7,7 +7,7 @@ import GridStore
 package enum SessionStep: Hashable, Sendable {
     /// Carry out these requests, side by side, and resume with their answers in this order.
     case performAll([CacheRequest])
-    /// Begin what ``CommandSession/takeRequests(_:)`` hands over, and go on; resume with each answer and its ticket whenever that comes.
+    /// Begin what ``CommandSession/offerRequests(to:)`` hands over, and go on; resume with each answer and its ticket whenever that comes.
     case dispatch
     /// Ask the cluster this about all its keys, and resume with the result.
     case survey(ClusterSurvey)

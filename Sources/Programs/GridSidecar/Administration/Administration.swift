@@ -46,7 +46,10 @@ final class Administration: Sendable {
         trackedKeys = TrackedKeys(of: node.replica, on: node.loops[0])
         flusher = Flusher(of: node)
         directory = ClusterDirectory(of: node)
-        rosters = node.planes.map { ConnectionRoster(on: $0.loop, traffic: counters.addLoop()) }
+        rosters = node.planes.map {
+            ConnectionRoster(
+                on: $0.loop, of: node.planes.count, within: node.bufferBudget, traffic: counters.addLoop())
+        }
     }
 
     /// Answers the request of a client; `completion` runs on the loop of `plane`, which the caller is on.

@@ -8,6 +8,8 @@ import GridRuntime
 final class ClientBacklog {
     /// Below so much unread output a client's further requests are carried out.
     private static let lowWaterByteCount = 256 << 10
+    /// The same while the node is short of buffers.
+    private static let frugalLowWaterByteCount = 16 << 10
     /// How much output is added at a time for a client that does not read; other clients are served in between.
     private static let stepByteCount = 1 << 20
     /// After a backlog of this size the heap is trimmed.
@@ -27,6 +29,11 @@ final class ClientBacklog {
     private var allowedByteCount = ClientBacklog.lowWaterByteCount
     private var isRunningAhead = false
     private var peakByteCount = 0
+    private var share = BufferBudget.Share()
+    /// How much the client had read at the last judgement.
+    private var judgedByteCount: Int?
+    /// Whether it had read nothing then since the judgement before.
+    private(set) var isStalled = false
 
     init(
         of stream: TCPStream, limitInBytes: Int, counters: ServerCounters,
@@ -37,10 +44,18 @@ final class ClientBacklog {
         self.onOccurrence = onOccurrence
         policy = BacklogPolicy(limitInBytes: limitInBytes)
         stream.lowWaterMark = Self.lowWaterByteCount
+        stream.onSent = { [unowned self] in count($0) }
+    }
+
+    /// Lets the client have less unread output, or as much as usual; call it only while no requests are held back.
+    func setFrugal(_ isFrugal: Bool) {
+        allowedByteCount +=
+            (isFrugal ? Self.frugalLowWaterByteCount : Self.lowWaterByteCount) - stream.lowWaterMark
+        stream.lowWaterMark = isFrugal ? Self.frugalLowWaterByteCount : Self.lowWaterByteCount
     }
 
     /// Whether the client has replies to read before more can be expected of it.
-    var hasUnreadReplies: Bool { stream.queuedByteCount > Self.lowWaterByteCount }
+    var hasUnreadReplies: Bool { stream.queuedByteCount > stream.lowWaterMark }
 
     /// Whether the unread output, with `waitingByteCount` bytes of requests, is above the limit.
     func exceedsLimit(waitingByteCount: Int) -> Bool { measure(waitingByteCount) > policy.limitInBytes }
@@ -56,6 +71,7 @@ final class ClientBacklog {
 
     /// Returns whether requests have to wait for the client to read; if so, ``onDue`` follows.
     func holdsRequestsBack() -> Bool {
+        count(stream.queuedByteCount)
         guard stream.queuedByteCount > allowedByteCount else { return false }
         schedule(after: isRunningAhead ? .zero : Self.period)
         return true
@@ -67,6 +83,7 @@ final class ClientBacklog {
             sentByteCount: stream.dequeuedByteCount, backlogByteCount: measure(waitingByteCount),
             at: stream.loop.now)
         isRunningAhead = verdict == .runAhead
+        isStalled = exchange(&judgedByteCount, with: stream.dequeuedByteCount) == stream.dequeuedByteCount
         switch verdict {
         case .wait: schedule(after: Self.period)
         case .runAhead: allowedByteCount = stream.queuedByteCount + Self.stepByteCount
@@ -77,8 +94,8 @@ final class ClientBacklog {
 
     /// The client has caught up with its replies.
     func drained() {
-        allowedByteCount = Self.lowWaterByteCount
-        isRunningAhead = false
+        allowedByteCount = stream.lowWaterMark
+        (isRunningAhead, isStalled) = (false, false)
         timer?.disarm()
     }
 
@@ -89,7 +106,8 @@ final class ClientBacklog {
 
     /// Stops judging; ``onDue`` is released.
     func stop() {
-        onDue = nil
+        (onDue, stream.onSent) = (nil, nil)
+        count(0)
         timer?.close()
         timer = nil
     }
@@ -98,6 +116,10 @@ final class ClientBacklog {
     func trim() {
         if peakByteCount >= Self.trimmedByteCount { stream.loop.trimHeap() }
         peakByteCount = 0
+    }
+
+    private func count(_ unreadByteCount: Int) {
+        share.set(stream.onSent == nil ? 0 : unreadByteCount, in: stream.loop.ration.budget)
     }
 
     private func reportOverflow() {

@@ -17,6 +17,13 @@ final class ConnectionRoster: @unchecked Sendable {
 
     let loop: EventLoop
     let traffic: LoopTraffic
+    let budget: BufferBudget
+    let turns: ReadTurns
+    /// How much room each of the three buffers of a connection may keep for its next request.
+    private(set) var keptByteCount = 0
+    /// Whether the budget has been exhausted since the heap was last trimmed.
+    var wasShort = false
+    private let loopCount: Int
     private let redisTally = CommandTally(for: .redis) { SystemClock().monotonic }
     private let memcachedTally = CommandTally(for: .memcached) { SystemClock().monotonic }
     private var connections: [Int64: RESPConnection] = [:]
@@ -26,7 +33,10 @@ final class ConnectionRoster: @unchecked Sendable {
     private var pauseTimer: LoopTimer?
     private var resumesAt = Instant.distantFuture
 
-    init(on loop: EventLoop, traffic: LoopTraffic) {
+    init(on loop: EventLoop, of loopCount: Int, within budget: BufferBudget, traffic: LoopTraffic) {
+        self.loopCount = loopCount
+        self.budget = budget
+        turns = ReadTurns(on: loop, within: budget)
         self.loop = loop
         self.traffic = traffic
     }
@@ -55,6 +65,7 @@ final class ConnectionRoster: @unchecked Sendable {
 
     func insert(_ connection: RESPConnection) {
         connections[connection.id] = connection
+        shareRoom()
         guard timer == nil else { return }
         let timer = LoopTimer(on: loop)
         timer.onFire = { [unowned self] in lookAtAll() }
@@ -65,7 +76,8 @@ final class ConnectionRoster: @unchecked Sendable {
 
     func remove(_ connection: RESPConnection) {
         connections[connection.id] = nil
-        guard connections.isEmpty else { return }
+        guard connections.isEmpty else { return shareRoom() }
+        trimAfterShortage()
         timer?.onFire = nil
         timer?.close()
         timer = nil
@@ -107,5 +119,15 @@ final class ConnectionRoster: @unchecked Sendable {
     private func lookAtAll() {
         timer?.arm(at: SystemClock().monotonic + Self.period)
         for connection in Array(connections.values) { connection.look() }
+        trimAfterShortage()
+    }
+
+    private func shareRoom() {
+        keptByteCount = max(
+            budget.limitInBytes / (3 * loopCount * connections.count), BufferBudget.smallByteCount)
+    }
+
+    private func trimAfterShortage() {
+        if !budget.isExhausted, exchange(&wasShort, with: false) { loop.trimHeap() }
     }
 }

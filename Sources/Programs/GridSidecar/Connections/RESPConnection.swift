@@ -12,10 +12,11 @@ import GridTLS
 /// One client connection on the loop of its data plane: moves bytes between the stream and the ``CommandSession``,
 /// and requests between the session and the plane.
 ///
-/// Three limits keep a client from filling the memory:
+/// Four limits keep a client from filling the memory:
 /// - replies that the client does not read: see ``BacklogPolicy``;
 /// - requests behind one that is being carried out, or for which the plane has no room: nothing more is received;
-/// - one request or reply: the session's own limits.
+/// - one request or reply: the session's own limits;
+/// - the buffers of all clients together: see ``ReadTurns``.
 ///
 /// Confined to the thread of its loop. It lives as long as its stream is open.
 final class RESPConnection: RequestSource, @unchecked Sendable {
@@ -25,6 +26,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
 
     private let stream: TCPStream
     private let backlog: ClientBacklog
+    private let claim = ReadTurns.Claim()
+    private let budget: BufferBudget
     private let plane: PlaneDriver
     private let administration: Administration
     private let replica: Replica
@@ -37,6 +40,10 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     /// Whether the session goes on at the end of this iteration.
     @safe @exclusivity(unchecked) private var isDue = false
     @safe @exclusivity(unchecked) private var isAwaitingDrain = false
+    /// Whether the budget was exhausted when that was last looked at.
+    @safe @exclusivity(unchecked) private var isFrugal = false
+    /// The bytes of the requests of a command that is in progress alone.
+    @safe @exclusivity(unchecked) private var awaitedByteCount = 0
     private var isReadingPaused = false
     private var isClosed = false
     /// There is one while the client keeps keys in its own memory.
@@ -71,6 +78,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         stream.onDrained = { connection.outputDrained() }
         stream.onClosed = { _ in connection.closed() }
         connection.backlog.onDue = { connection.judgeBacklog() }
+        connection.claim.onTurn = { connection.adjustReading() }
+        stream.readByteLimit = nil
     }
 
     private init(
@@ -79,6 +88,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         counters: ServerCounters, onOccurrence: @escaping @Sendable (ServerOccurrence) -> Void
     ) {
         self.roster = roster
+        budget = roster.budget
         self.stream = stream
         self.plane = plane
         self.administration = administration
@@ -104,11 +114,20 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             session.receive(bytes)
             return advance()
         }
+        followBudget()
         guard session.receive(bytes, at: replica.wall, using: replica), !administration.lines.isStirring
         else { return advance() }
         deliverOutput(atOnce: true)
         if !session.wokenOutboxes.isEmpty { wakeOutboxes() }
         countCommands()
+    }
+
+    @inline(__always)
+    private func followBudget() {
+        guard _slowPath(budget.isExhausted != isFrugal), !isAwaitingDrain else { return }
+        isFrugal.toggle()
+        (session.isFrugal, roster.wasShort) = (isFrugal, true)
+        backlog.setFrugal(isFrugal)
     }
 
     private func outputDrained() {
@@ -131,6 +150,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         if session.isPostponed, !isClosed { advance() }
     }
 
+    var isLight: Bool { session.hasOneRequest }
+
     func resumeRequests() {
         session.isThrottled = false
         if !isClosed { advance() }
@@ -145,6 +166,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private func stopServing() {
         isClosed = true
         backlog.stop()
+        roster.turns.remove(claim)
         roster.remove(self)
         feeds.close(after: session.stopListening())
         tracking.take()?.end()
@@ -174,9 +196,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let isOver = progress.hasStalled(
             received: receivedByteCount, unread: stream.queuedByteCount,
             isBehind: session.isWithinRequest && !backlog.hasUnreadReplies && !session.isThrottled
+                && !isReadingPaused
                 || session.isAnonymous,
             isIdle: timeout > .zero && !isMonitoring && session.idleTime(at: replica.wall) > timeout)
-        if isOver { cutOff() } else { backlog.trimIfWorkedOff(waitingByteCount: session.bufferedByteCount) }
+        guard !isOver else { return cutOff() }
+        session.releaseMemory(above: roster.keptByteCount)
+        backlog.trimIfWorkedOff(waitingByteCount: session.bufferedByteCount)
     }
 
     /// Which members have made the client's writes.
@@ -208,6 +233,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         guard !isAdvancing else { return }
         isAdvancing = true
         defer { if !session.wokenOutboxes.isEmpty { wakeOutboxes() } }
+        followBudget()
         let now = replica.wall
         var needsNothing = false
         while !needsNothing, !isAwaitingDrain, !session.isAwaitingAnswer {
@@ -278,8 +304,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             plane.perform(for: self) { begin in
                 session.offerRequests { request, key, operand, ticket in
                     guard trackedKeys.concerns(key) else { return begin(request, key, operand, ticket) }
-                    copy(request, key, operand, ticket)
-                    return true
+                    return copy(request, key, operand, ticket)
                 }
             }
         }
@@ -306,8 +331,10 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let node = administration.node
         let events = administration.facilities.keyEvents.watchesRequests ? session.events : nil
         for request in requests { administration.trackedKeys.note(request, at: now) }
+        awaitedByteCount = requests.reduce(0) { $0 + $1.byteCount }
         RequestGroup.perform(requests, part: session.awaitedPart, on: plane, of: node, at: now) {
             [self] answers in
+            awaitedByteCount = 0
             // Others are told of a change even if its client has gone.
             note(requests, answers, as: events)
             guard !isClosed else { return }
@@ -436,17 +463,38 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
 
     /// Leaves further input in the kernel while enough of it waits here.
     private func adjustReading() {
-        if session.isThrottled { session.releaseMemory() }
-        let mustPause =
+        let isAdmitted = isAdmitted()
+        let isBehind =
             isAwaitingDrain
             ? backlog.exceedsLimit(waitingByteCount: session.bufferedByteCount)
             : session.isThrottled
                 ? session.bufferedByteCount > 0
                 : (session.isAwaitingAnswer || session.isPostponed)
                     && session.bufferedByteCount > inputHighWaterByteCount
+        let mustPause = isBehind || !isAdmitted
         guard mustPause != isReadingPaused else { return }
         isReadingPaused = mustPause
         if mustPause { stream.pauseReading() } else { stream.resumeReading() }
+    }
+
+    /// Counts the buffers against the node's budget; returns whether that leaves room for more input.
+    private func isAdmitted() -> Bool {
+        session.releaseMemory(above: isFrugal ? BufferBudget.smallByteCount : roster.keptByteCount)
+        let heldByteCount = session.heldByteCount + awaitedByteCount
+        guard heldByteCount >= BufferBudget.smallByteCount || !claim.isClear else { return true }
+        let activity: ReadTurns.Usage.Activity =
+            isAwaitingDrain
+            ? .waiting
+            : session.hasRequestsUnderWay
+                ? .working : session.isAwaitingAnswer || session.isPostponed ? .waiting : .needsInput
+        let isAdmitted = roster.turns.admits(
+            claim,
+            ReadTurns.Usage(
+                activity: activity, heldByteCount: heldByteCount, missingByteCount: session.missingByteCount,
+                commandCount: session.commandCount, receivedByteCount: receivedByteCount))
+        stream.readByteLimit = claim.readByteLimit
+        // A blocking client reads only after it has written its whole pipeline.
+        return isAdmitted || isAwaitingDrain && backlog.isStalled
     }
 
     private func countCommands() {

@@ -6,8 +6,8 @@ import GridStore
 
 /// The requests of one command that names many keys, carried out side by side.
 ///
-/// A bounded number is under way at a time, so that one client with a million keys leaves room for others, and so is a bounded
-/// number of bytes, so that no connection to a peer fills up. A large group is begun in turns, between which its loop serves others.
+/// A bounded number is under way at a time, so that one client with a million keys leaves room for others. A large group is begun in
+/// turns, between which its loop serves others.
 final class RequestGroup: @unchecked Sendable {
     // `@unchecked Sendable`: it is confined to the thread of the plane's loop, to which it submits its next turn.
 
@@ -15,10 +15,6 @@ final class RequestGroup: @unchecked Sendable {
     private static let maximumKeyCount = 4_096
     /// How many requests of one group are under way at most.
     private static let maximumPendingCount = 256
-    /// About how many bytes of values are under way at most.
-    private static let maximumPendingByteCount = 4 << 20
-    /// What a value is taken to weigh until the first one has come from another node.
-    private static let assumedValueByteCount = 128 << 10
 
     private let requests: [CacheRequest]
     /// What is needed of the values that are read.
@@ -33,12 +29,7 @@ final class RequestGroup: @unchecked Sendable {
     private var answeredCount = 0
     /// Whether a turn is in progress, or submitted.
     private var isBeginning = false
-    private var pendingByteCount = 0
     private var pendingKeyCount = 0
-    /// The longest value that another node has answered with.
-    private var longestByteCount: Int?
-    /// Reads that are to be made once more, because they timed out behind long values.
-    private var repetitions: [Int] = []
 
     private init(
         _ requests: [CacheRequest], part: ValuePart, on plane: PlaneDriver, of node: NodeDriver,
@@ -75,13 +66,7 @@ final class RequestGroup: @unchecked Sendable {
     private func beginMore() {
         isBeginning = true
         var keyCount = 0
-        while pendingCount < Self.maximumPendingCount, pendingByteCount < Self.maximumPendingByteCount,
-            pendingKeyCount < Self.maximumKeyCount
-        {
-            if let index = repetitions.popLast() {
-                ask(index, mayRepeat: false)
-                continue
-            }
+        while pendingCount < Self.maximumPendingCount, pendingKeyCount < Self.maximumKeyCount {
             guard begunCount < requests.count else { break }
             guard keyCount < Self.maximumKeyCount else { return submitTurn() }
             let index = begunCount
@@ -90,32 +75,20 @@ final class RequestGroup: @unchecked Sendable {
             if let answer = node.performLocally(requests[index], part: part, at: wall) {
                 receive(answer, at: index)
             } else {
-                ask(index, mayRepeat: !requests[index].isUpdate)
+                ask(index)
             }
         }
         isBeginning = false
         if answeredCount == requests.count { completion(answers) }
     }
 
-    private var pendingCount: Int { begunCount - answeredCount - repetitions.count }
+    private var pendingCount: Int { begunCount - answeredCount }
 
-    private func ask(_ index: Int, mayRepeat: Bool) {
-        let byteCount =
-            requests[index].isUpdate
-            ? requests[index].byteCount : longestByteCount ?? Self.assumedValueByteCount
-        pendingByteCount += byteCount
+    private func ask(_ index: Int) {
         pendingKeyCount += requests[index].keyCount
         plane.perform(requests[index], part: part) { [self] answer in
-            pendingByteCount -= byteCount
             pendingKeyCount -= requests[index].keyCount
-            let answerByteCount = if case .found(let entry) = answer { entry.value.count } else { 0 }
-            longestByteCount = max(longestByteCount ?? 0, answerByteCount)
-            if mayRepeat, case .failed(.timedOut) = answer, longestByteCount ?? 0 > Self.assumedValueByteCount
-            {
-                repetitions.append(index)
-            } else {
-                receive(answer, at: index)
-            }
+            receive(answer, at: index)
             // What is answered at once is looked at by the loop that began it.
             if !isBeginning { beginMore() }
         }

@@ -73,6 +73,8 @@ internal import Synchronization
     private var plaintextMemory: UnsafeMutableRawBufferPointer?
     /// Output buffers that wait for their next use.
     @safe @exclusivity(unchecked) package var outputBuffers = OutputBufferPool()
+    /// It may be replaced before the loop is started.
+    @safe @exclusivity(unchecked) package var ration = ReadRation(within: nil)
 
     /// The size of the buffer that all streams of a loop receive into.
     package static let readBufferByteCount = 64 * 1024
@@ -208,6 +210,7 @@ internal import Synchronization
 
     /// The loop may wait now.
     func endWork() {
+        ration.endIteration()
         readClockAgain()
         if let start = busySince.take() { stalls.noteIteration(from: start, to: clock.monotonic) }
     }

@@ -1,5 +1,6 @@
 private import CGridSystem
 internal import CUV
+private import GridDeterminism
 
 /// The descriptor of one TCP connection, of which libuv says when it can be read or written to.
 ///
@@ -16,6 +17,7 @@ internal import CUV
     /// The stream lets go of the socket when it closes it, so the two do not keep each other.
     private let stream: TCPStream
     @safe @exclusivity(unchecked) private var isReading = false
+    @safe @exclusivity(unchecked) private var client = ReadRation.Client()
     /// Whether the stream is to be told when the operating system takes output.
     @safe @exclusivity(unchecked) private(set) var isWaitingForRoom = false
 
@@ -75,7 +77,8 @@ internal import CUV
     private func read() -> Bool {
         guard isReading else { return false }
         let memory = unsafe stream.loop.readBuffer.baseAddress
-        let status = unsafe cgrid_socket_receive(descriptor, memory, EventLoop.readBufferByteCount)
+        let limit = min(stream.readByteLimit ?? stream.loop.ration.byteCount, EventLoop.readBufferByteCount)
+        let status = unsafe cgrid_socket_receive(descriptor, memory, limit)
         guard status > 0 else {
             let code = SystemErrorCode(returned: status) ?? .endOfFile
             if code != .wouldBlock { stream.inputEnded(code) }
@@ -84,13 +87,19 @@ internal import CUV
         // The system has just written that many bytes at the start of the buffer.
         let received = unsafe UnsafeBufferPointer(
             start: memory?.assumingMemoryBound(to: UInt8.self), count: Int(status))
+        client.noteRead(byteCount: Int(status))
         stream.received(unsafe received.span)
         return status == EventLoop.readBufferByteCount
     }
 
     @inline(never)
     private func readOn() {
-        for _ in 1..<Self.readCountPerTurn where !read() { return }
+        for _ in 1..<Self.readCountPerTurn {
+            guard
+                stream.readByteLimit != nil || stream.loop.ration.admitsMore(at: { SystemClock().monotonic }),
+                read()
+            else { return }
+        }
     }
 
     // MARK: Writing
@@ -135,7 +144,12 @@ internal import CUV
     @inline(never)
     private func handle(_ events: Int32) {
         if _slowPath(events != UV_READABLE.rawValue) { endWaiting() }
-        if events != UV_WRITABLE.rawValue, read() { readOn() }
+        if events != UV_WRITABLE.rawValue, isAdmitted(), read() { readOn() }
+    }
+
+    @inline(__always)
+    private func isAdmitted() -> Bool {
+        stream.readByteLimit != nil || stream.loop.ration.admits(&client) { SystemClock().monotonic }
     }
 
     @inline(never)

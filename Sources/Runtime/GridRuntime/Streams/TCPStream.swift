@@ -57,7 +57,12 @@ package final class TCPStream: @unchecked Sendable {
     static let sentByteCountPerTurn = 256 * 1024
 
     /// At how many queued bytes a producer that had to wait may go on.
-    @safe @exclusivity(unchecked) package var lowWaterMark = 64 * 1024
+    @safe @exclusivity(unchecked) package var lowWaterMark = 64 * 1024 {
+        didSet { if queuedByteCount > lowWaterMark { isAboveLowWaterMark = true } }
+    }
+
+    /// How many bytes are read at a time at most; `nil` for the ``ReadRation`` of the loop.
+    @safe @exclusivity(unchecked) package var readByteLimit: Int? = EventLoop.readBufferByteCount
 
     /// The other end: as an IP address once the connection stands, before that as it was given.
     package internal(set) var remoteAddress: NodeAddress?

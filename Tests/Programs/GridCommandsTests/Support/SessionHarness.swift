@@ -115,7 +115,7 @@ final class SessionHarness {
                 session.client.facilities.keyEvents.note(batch, answers, as: session.events)
                 session.resume(with: answers)
             case .dispatch:
-                for (request, _, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
+                for (request, _, ticket) in CacheRequest.copies({ session.offerRequests(to: $0) }) {
                     requests.append(request)
                     dispatched.append((request, ticket))
                     if !holdsAnswers { answerDispatched(at: 0) }

@@ -3,8 +3,8 @@ import GridDeterminism
 /// How much a data plane may have under way: as much as is answered well within the timeouts.
 ///
 /// While the limit is reached, it grows with each prompt answer, and halves when an answer is late.
-/// A request that gets no answer stops counting after a while, and its timeout raises the limit. So a silent peer does not hold up
-/// the requests for the others.
+/// A request that gets no answer stops counting after a while. Its timeout is late only if no other answer has been prompt meanwhile,
+/// so a silent peer does not hold up the requests for the others.
 ///
 /// Source: Jacobson, "Congestion Avoidance and Control" (SIGCOMM 1988), with delay as the signal.
 struct RequestWindow {
@@ -27,6 +27,8 @@ struct RequestWindow {
     private var shrunkAt = Instant.zero
     /// When a request last found no room.
     private var reachedAt = Instant.zero
+    /// When an answer last was prompt.
+    private var promptAt = Instant.zero
 
     init(limit: Int, within bounds: ClosedRange<Int>, timeout: Duration) {
         precondition(bounds.contains(limit), "a limit of \(limit) is outside of \(bounds)")
@@ -53,9 +55,10 @@ struct RequestWindow {
         } else if beganAt >= previous.beganAt {
             previous.cost -= cost
         }
-        if hasTimedOut || beganAt <= reachedAt && now < beganAt + promptTime {
-            limit = min(limit + (cost + 1) / 2, bounds.upperBound)
-        } else if beganAt <= reachedAt, beganAt >= shrunkAt, now > beganAt + lateTime {
+        guard beganAt <= reachedAt else { return }
+        if now < beganAt + promptTime {
+            (limit, promptAt) = (min(limit + (cost + 1) / 2, bounds.upperBound), now)
+        } else if beganAt >= shrunkAt, now > beganAt + lateTime, !hasTimedOut || promptAt < beganAt {
             // Requests that began before the last halving say nothing about the present limit.
             (limit, shrunkAt) = (max(limit / 2, bounds.lowerBound), now)
         }

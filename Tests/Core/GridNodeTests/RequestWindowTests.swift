@@ -1,7 +1,7 @@
 import GridDeterminism
 import Testing
 
-@testable import GridDriver
+@testable import GridNode
 
 /// A peer that answers so many requests in a millisecond, behind a window that always has more to send.
 private struct Flood {

@@ -1,0 +1,291 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Asks the other owners, with one message to each, whether they hold any of the keys that a batch finds absent on a full primary.
+///
+/// Mostly nobody does, as with a new lock or counter. Nothing has to be merged or vetoed then, and the requests are decided at once.
+/// Any other outcome leaves the request to a ``WitnessPoll`` of its own.
+struct SharedPolls: ~Copyable {
+    typealias Key = GenerationalTable<Poll>.Key
+
+    /// Who waits for the requests of a poll.
+    enum Origin: Sendable {
+        case users(since: Instant)
+        case peer(RequestBatchServer.Unfinished)
+    }
+
+    struct Poll: Sendable {
+        /// The message to one owner, and the positions in the batch of the keys that it names.
+        struct Question: Sendable {
+            let node: UInt16
+            var indices: [Int] = []
+            var request: PeerRequest.Key?
+        }
+
+        let batch: RequestBatch
+        let origin: Origin
+        let ownership: Ownership
+        let stamp: HybridTimestamp
+        let endsAt: Instant
+        /// Those that are not answered.
+        var questions: [Question] = []
+        /// The positions of the keys that an owner holds, or may hold.
+        var doubtful: UInt128 = 0
+    }
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var polls = GenerationalTable<Poll>()
+    private var timetable = Timetable<Key>()
+    /// The requests of this node's users that wait for ``dispatch(_:_:_:over:at:)``.
+    private var open: [(batch: RequestBatch, since: Instant)] = []
+    /// How many requests are under way.
+    private(set) var count = 0
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+    }
+
+    var nextDeadline: Instant {
+        open.isEmpty ? timetable.next : min(timetable.next, open[0].since + configuration.probeDelay)
+    }
+
+    /// Whether this node is the primary of a request's key, and could decide it if no other owner held that key.
+    static func mayDecide(_ request: KeyRequest, key: Span<UInt8>, at replica: Replica) -> Bool {
+        let slot = request.fingerprint.slot
+        switch request.action {
+        case .read: return false
+        case .update(let rule, let concern):
+            guard concern == .one, !rule.isBlind, !rule.isRead else { return false }
+        case .script(_, let concern): guard concern == .one else { return false }
+        }
+        return replica.primacy.confirmed.contains(slot) && !replica.slots.isAlone
+            && Replica.isValid(keyByteCount: key.count)
+            && replica.losses.mayHide(key, heldAs: nil, in: slot, of: replica.store)
+            && replica.store.metadata(forKey: key, in: slot) == nil
+    }
+
+    /// Tells a primary which of some keys this node holds.
+    func serve(_ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment)
+        throws(WireError)
+    {
+        var holdings: [UInt8] = []
+        for _ in 0..<(try reader.readCount(of: "polled keys", maximum: RequestBatch.maximumCount)) {
+            let key = try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
+            holdings.append(replica.store.metadata(forKey: key, in: KeySlot(of: key)) == nil ? 0 : 1)
+        }
+        rpc.reply(kind: DataKind.sharedPollAnswer, to: message.header.request, on: message.link, at: now) {
+            $0.writeBytes(holdings.span)
+        }
+    }
+
+    // MARK: Asking
+
+    /// Takes a request of a user that only lacks a poll; returns whether it does.
+    @inline(never)
+    mutating func take(
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> Bool {
+        guard configuration.batchesRequests, key.count + operand.count <= RequestBatch.maximumByteCount,
+            Self.mayDecide(request, key: key, at: replica)
+        else { return false }
+        if open.isEmpty { effects.hasOpenRequestBatches = true }
+        if open.last?.batch.isFull ?? true { open.append((RequestBatch(), now.instant)) }
+        open[open.count - 1].batch.append(request, key: key, operand: operand, named: id, wantsCopy: false)
+        count += 1
+        return true
+    }
+
+    /// Begins the polls for the requests of users that were taken.
+    @inline(__always)
+    mutating func dispatch(
+        _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator,
+        over rpc: inout PeerRPC, at now: Moment
+    ) {
+        guard !open.isEmpty else { return }
+        for (batch, start) in exchange(&open, with: []) {
+            begin(batch, for: .users(since: start), &server, &reads, &writes, over: &rpc, at: now)
+        }
+    }
+
+    /// Begins the poll for the batch of a peer that `server` has just left unfinished.
+    mutating func begin(
+        _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator,
+        over rpc: inout PeerRPC, at now: Moment
+    ) {
+        guard let (unfinished, batch) = server.takeUnfinished() else { return }
+        count += batch.items.count
+        begin(batch, for: .peer(unfinished), &server, &reads, &writes, over: &rpc, at: now)
+    }
+
+    private mutating func begin(
+        _ batch: RequestBatch, for origin: Origin, _ server: inout RequestBatchServer,
+        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        at now: Moment
+    ) {
+        let ownership = replica.ownership
+        let key = polls.insert(
+            Poll(
+                batch: batch, origin: origin, ownership: ownership, stamp: replica.clock.stamp(at: now.wall),
+                endsAt: now.instant + configuration.patience / 2))
+        var questions = questions(about: batch, in: ownership)
+        for position in questions.indices {
+            questions[position].request = ask(
+                questions[position], about: batch, key, ownership, over: &rpc, at: now)
+        }
+        let isAsking = polls.update(key) { poll in
+            for question in questions where question.request == nil { poll.doubt(question) }
+            if ownership.ordering !== ownership.table { poll.doubtful = .max }
+            poll.questions = questions.filter { $0.request != nil }
+            return !poll.questions.isEmpty
+        }
+        guard isAsking == true else { return conclude(key, &server, &reads, &writes, over: &rpc, at: now) }
+        timetable.add(key, at: now.instant + configuration.probeDelay)
+    }
+
+    private func questions(about batch: borrowing RequestBatch, in ownership: Ownership) -> [Poll.Question] {
+        var questions: [Poll.Question] = []
+        for index in batch.items.indices {
+            for node in ownership.table.owners(of: batch.items[index].request.fingerprint.slot)
+            where node != ownership.localIndex {
+                let position = questions.firstIndex { $0.node == node } ?? questions.count
+                if position == questions.count { questions.append(Poll.Question(node: node)) }
+                questions[position].indices.append(index)
+            }
+        }
+        return questions
+    }
+
+    /// Returns `nil` for an owner of an older release, and for one whose answer would hold up the other replies of a batch.
+    private func ask(
+        _ question: Poll.Question, about batch: RequestBatch, _ key: Key, _ ownership: Ownership,
+        over rpc: inout PeerRPC, at now: Moment
+    ) -> PeerRequest.Key? {
+        let (address, keys) = (ownership.addresses[Int(question.node)], batch.keys)
+        guard rpc.links.capabilities(at: address)?.contains(.sharedPolls) == true,
+            !rpc.isStalled(address, at: now),
+            rpc.proximity.roundTrip(to: address) * 5 < configuration.probeDelay
+        else { return nil }
+        return rpc.ask(
+            address, kind: DataKind.sharedPoll, purpose: .sharedPoll(key, node: question.node), at: now
+        ) {
+            $0.writeCount(question.indices.count)
+            for index in question.indices {
+                $0.writeCountedBytes(keys.span.extracting(batch.items[index].key))
+            }
+        }
+    }
+
+    // MARK: Concluding
+
+    /// An owner has answered; a key for which `holdings` has no byte counts as held.
+    mutating func receive(
+        _ holdings: Span<UInt8>, from node: UInt16, for key: Key, _ server: inout RequestBatchServer,
+        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        at now: Moment
+    ) {
+        let isOver = polls.update(key) { poll in
+            guard let position = poll.questions.firstIndex(where: { $0.node == node }) else { return false }
+            for (offset, index) in poll.questions.remove(at: position).indices.enumerated()
+            where offset >= holdings.count || holdings[offset] != 0 {
+                poll.doubtful |= 1 << index
+            }
+            return poll.questions.isEmpty
+        }
+        if isOver == true { conclude(key, &server, &reads, &writes, over: &rpc, at: now) }
+    }
+
+    mutating func reachedDeadline(
+        _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator,
+        over rpc: inout PeerRPC, at now: Moment
+    ) {
+        while let key = timetable.takeDue(at: now.instant) {
+            guard let poll = polls[key] else { continue }
+            // The poll that follows then knows of the silence in time.
+            for question in poll.questions {
+                rpc.probe(poll.ownership.addresses[Int(question.node)], at: now)
+            }
+            guard poll.endsAt <= now.instant else {
+                timetable.add(key, at: poll.endsAt)
+                continue
+            }
+            conclude(key, &server, &reads, &writes, over: &rpc, at: now)
+        }
+        dispatch(&server, &reads, &writes, over: &rpc, at: now)
+    }
+
+    private mutating func conclude(
+        _ key: Key, _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator,
+        _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
+    ) {
+        guard var poll = polls.remove(key) else { return }
+        timetable.skip { [polls] in !polls.contains($0) }
+        for question in poll.questions {
+            if let request = question.request { rpc.take(request) }
+            poll.doubt(question)
+        }
+        let (batch, store) = (poll.batch, replica.store)
+        count -= batch.items.count
+        let recovery = Authority.Recovery(
+            WitnessPoll.Findings(ownership: poll.ownership), nil, at: now.wall,
+            writeTimeout: configuration.writeTimeout)
+        // An entry that was written and evicted during the poll is newer than what the owners have told.
+        func recoveryIfAbsent(_ index: Int) -> Authority.Recovery? {
+            let slot = batch.items[index].request.fingerprint.slot
+            return poll.doubtful & 1 << index == 0 && store.evictedStamp(in: slot) <= poll.stamp.packed
+                ? recovery : nil
+        }
+        switch poll.origin {
+        case .peer(let unfinished):
+            server.finish(unfinished, polled: batch, over: &rpc, at: now, recovery: recoveryIfAbsent)
+        case .users(let start):
+            for index in batch.items.indices {
+                finish(
+                    index, of: batch, since: start, recoveryIfAbsent(index), &reads, &writes, over: &rpc,
+                    at: now)
+            }
+            replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
+            replica.sendNews(waking: &rpc.effects.wokenOutboxes)
+        }
+    }
+
+    /// Answers the request of a user, or begins it on its own.
+    private func finish(
+        _ index: Int, of batch: RequestBatch, since start: Instant, _ recovery: Authority.Recovery?,
+        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        at now: Moment
+    ) {
+        let (item, keys, fields) = (batch.items[index], batch.keys, batch.fields)
+        do throws(OperationFailure) {
+            if let recovery,
+                let answer = try Executor(replica).answer(
+                    item.request, key: keys.span.extracting(item.key),
+                    operand: fields.span.extracting(item.operand),
+                    Authority(now: now.instant, recovery: recovery), at: now.wall,
+                    waking: &rpc.effects.wokenOutboxes)
+            {
+                return rpc.complete(item.id, with: answer)
+            }
+            try batch.single(at: index, since: start).begin(
+                at: replica, configuration, &reads, &writes, over: &rpc, at: now)
+        } catch {
+            rpc.complete(item.id, with: .failed(error))
+        }
+    }
+}
+
+extension SharedPolls.Poll {
+    /// The owner of a question will not answer.
+    fileprivate mutating func doubt(_ question: Question) {
+        for index in question.indices { doubtful |= 1 << index }
+    }
+}

@@ -1,0 +1,129 @@
+package import GridDeterminism
+
+/// Makes the requests of users wait, before their timeouts begin, while a data plane has enough under way.
+///
+/// Small requests are limited by their number and large ones by their bytes, so that neither kind waits behind the other. Those who
+/// wait take turns: a client with a long pipeline queues again after each turn, and urgent requests overtake it.
+///
+/// The driver of a plane owns its gate, and uses it on the plane's thread only.
+package final class RequestGate {
+    /// What a request that is under way takes of a window.
+    package struct Charge: Sendable {
+        fileprivate let cost: Int
+        fileprivate let beganAt: Instant
+    }
+
+    /// One kind of request, and those who wait to begin one.
+    package final class Lane {
+        fileprivate struct Turn {
+            let take: () -> Void
+        }
+
+        @safe @exclusivity(unchecked) fileprivate var window: RequestWindow
+        /// The ordinary turns, and the urgent ones.
+        fileprivate var queues: [ArraySlice<Turn>] = [[], []]
+        @safe @exclusivity(unchecked) fileprivate var waitingCount = 0
+        @safe @exclusivity(unchecked) fileprivate var isInTurn = false
+        /// How many urgent turns have come in a row.
+        private var urgentCount = 0
+
+        fileprivate init(_ window: RequestWindow) { self.window = window }
+
+        fileprivate func nextTurn() -> Turn? {
+            let isUrgent =
+                !queues[1].isEmpty && (queues[0].isEmpty || urgentCount < RequestGate.urgentTurnCount)
+            let index = isUrgent ? 1 : 0
+            urgentCount = isUrgent ? urgentCount + 1 : 0
+            guard let turn = queues[index].popFirst() else { return nil }
+            waitingCount -= 1
+            // A slice keeps what it has dropped.
+            if queues[index].startIndex > queues[index].count {
+                queues[index] = Array(queues[index])[...]
+            }
+            return turn
+        }
+    }
+
+    /// A request with more bytes is large.
+    private static let smallByteCount = 4 << 10
+    /// How many urgent turns, of one request each, come before an ordinary one, which may be a whole pipeline.
+    private static let urgentTurnCount = 64
+    /// How many turns are taken before the thread looks after others.
+    private static let maximumTurnCount = 1_024
+
+    /// Called when ``serve(at:)`` has to follow soon, but not from within this call.
+    package var onDue: (() -> Void)?
+
+    private let small: Lane
+    private let large: Lane
+    private var isServingDue = false
+
+    /// `byteLimit` is what large requests may have under way.
+    package init(for configuration: DataPlaneConfiguration, byteLimit: Int) {
+        let timeout = min(configuration.readTimeout, configuration.writeTimeout)
+        small = Lane(RequestWindow(limit: 128, within: 32...4_096, timeout: timeout))
+        large = Lane(RequestWindow(limit: byteLimit, within: byteLimit / 8...byteLimit, timeout: timeout))
+    }
+
+    /// What large requests may have under way at each of so many planes.
+    ///
+    /// A request has several copies on its way, and none of them counts against the memory limit.
+    package static func byteLimit(memoryLimitInBytes: Int, planeCount: Int) -> Int {
+        max(memoryLimitInBytes / 64 / planeCount, 1 << 20)
+    }
+
+    /// Where a request that moves so many bytes has to wait; `nil` when it may begin.
+    package func obstacle(byteCount: Int, at now: Instant) -> Lane? {
+        let lane = byteCount > Self.smallByteCount ? large : small
+        return (lane.waitingCount == 0 || lane.isInTurn) && lane.window.hasRoom(at: now) ? nil : lane
+    }
+
+    /// Counts a request that begins.
+    package func charge(byteCount: Int, at now: Instant) -> Charge {
+        let cost = byteCount > Self.smallByteCount ? byteCount : 1
+        (cost == 1 ? small : large).window.begin(cost: cost)
+        return Charge(cost: cost, beganAt: now)
+    }
+
+    /// The request has been answered.
+    package func release(_ charge: Charge, hasTimedOut: Bool, at now: Instant) {
+        let lane = charge.cost == 1 ? small : large
+        lane.window.end(cost: charge.cost, beganAt: charge.beganAt, hasTimedOut: hasTimedOut, at: now)
+        if lane.waitingCount > 0 { serveSoon() }
+    }
+
+    /// Calls `take` when the lane has room and it is the caller's turn.
+    package func wait(in lane: Lane, isUrgent: Bool = false, _ take: @escaping () -> Void) {
+        lane.queues[isUrgent ? 1 : 0].append(Lane.Turn(take: take))
+        lane.waitingCount += 1
+        if lane.waitingCount == 1 { serveSoon() }
+    }
+
+    /// Gives turns while there is room; returns when it has to be called again if nothing is released before.
+    package func serve(at now: Instant) -> Instant? {
+        for lane in [small, large] {
+            var turnCount = 0
+            lane.isInTurn = true
+            while lane.waitingCount > 0, turnCount < Self.maximumTurnCount, lane.window.hasRoom(at: now) {
+                lane.nextTurn()?.take()
+                turnCount += 1
+            }
+            lane.isInTurn = false
+        }
+        isServingDue = false
+        return [small, large].filter { $0.waitingCount > 0 }
+            .map { $0.window.hasRoom(at: now) ? now : $0.window.reviewAt }.min()
+    }
+
+    /// Gives everybody a last turn, in which requests have to fail.
+    package func close() {
+        onDue = nil
+        for lane in [small, large] {
+            for _ in 0..<lane.waitingCount { lane.nextTurn()?.take() }
+        }
+    }
+
+    private func serveSoon() {
+        if !exchange(&isServingDue, with: true) { onDue?() }
+    }
+}

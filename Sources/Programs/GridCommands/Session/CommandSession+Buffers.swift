@@ -1,0 +1,35 @@
+/// The memory that a session holds for its client.
+extension CommandSession {
+    private static var frugalOutputByteCount: Int { 16 << 10 }
+
+    /// The bytes of the requests that are not answered, and of the answers whose replies are not written.
+    package var heldByteCount: Int {
+        // Mutating for the same reason as ``output``.
+        mutating get {
+            parser.bufferedByteCount + pipeline.byteCount + client.transaction.queuedByteCount
+        }
+    }
+
+    /// About how many bytes of the request that has begun are still to come.
+    package var missingByteCount: Int { parser.missingByteCount }
+
+    /// Whether its pipeline has one request, and the client has sent nothing behind it.
+    package var hasOneRequest: Bool { pipeline.stepCount == 1 && parser.isDrained }
+
+    /// Whether the session keeps few requests under way and gathers few replies, because the node is short of buffers.
+    package var isFrugal: Bool {
+        mutating get { pipeline.isFrugal }
+        set {
+            let usual = client.configuration.outputHighWaterByteCount
+            pipeline.isFrugal = newValue
+            client.outputHighWaterByteCount = newValue ? min(usual, Self.frugalOutputByteCount) : usual
+        }
+    }
+
+    /// Shrinks each buffer that has room for more than `byteCount` bytes and is mostly empty.
+    package mutating func releaseMemory(above byteCount: Int) {
+        parser.releaseMemory(above: byteCount)
+        pipeline.releaseMemory(above: byteCount)
+        client.reply.releaseMemory(above: byteCount)
+    }
+}

@@ -1,0 +1,32 @@
+private import Synchronization
+
+/// How many bytes the connections of a node, to clients and to peers, hold in buffers together.
+///
+/// It refuses nothing. While it is exhausted, the node reads less from its clients.
+package final class BufferBudget: Sendable {
+    /// What one connection has counted.
+    package struct Share {
+        package private(set) var byteCount = 0
+
+        package init() {}
+
+        /// Counts so many bytes in place of the former ones.
+        @inline(__always)
+        package mutating func set(_ byteCount: Int, in budget: @autoclosure () -> BufferBudget?) {
+            let counted = byteCount < BufferBudget.smallByteCount ? 0 : byteCount
+            guard counted != self.byteCount else { return }
+            budget()?.usedByteCount.add(counted - self.byteCount, ordering: .relaxed)
+            self.byteCount = counted
+        }
+    }
+
+    /// A connection that holds less is not counted, so that threads share no memory for small requests.
+    package static var smallByteCount: Int { 8 << 10 }
+
+    package let limitInBytes: Int
+    private let usedByteCount = Atomic(0)
+
+    package init(memoryLimitInBytes: Int) { limitInBytes = max(memoryLimitInBytes / 64, 2 << 20) }
+
+    package var isExhausted: Bool { usedByteCount.load(ordering: .relaxed) >= limitInBytes }
+}

@@ -1,0 +1,79 @@
+package import GridDeterminism
+
+/// Decides which clients a loop reads from in an iteration, and how much.
+///
+/// The answers of peers have to wait for an iteration, so clients get only a slice of time in each. Those that miss it come first in
+/// the next ones. Clients that send much have a slice of their own, so that they do not hold up the others.
+package struct ReadRation {
+    /// What is remembered of one client.
+    package struct Client {
+        fileprivate var isHeavy = false
+        /// When it was last read from.
+        fileprivate var round: UInt32 = 0
+
+        package init() {}
+
+        package mutating func noteRead(byteCount: Int) { isHeavy = byteCount >= ReadRation.heavyByteCount }
+    }
+
+    /// A round lasts until every client with input has been read from once.
+    private struct Slice {
+        let length: Duration
+        /// The clock is read for one in so many clients; it is a power of two.
+        let stride: Int
+        var round: UInt32 = 1
+        var clientCount = 0
+        var endsAt: Instant?
+        var isOver = false
+        var hasDeferred = false
+
+        @inline(__always)
+        mutating func hasTime(at now: () -> Instant) -> Bool {
+            clientCount &+= 1
+            guard !isOver, clientCount & (stride &- 1) == 0 else { return !isOver }
+            let now = now()
+            if let endsAt { isOver = now >= endsAt } else { endsAt = now + length }
+            return !isOver
+        }
+
+        @inline(__always)
+        mutating func admits(_ client: inout Client, at now: () -> Instant) -> Bool {
+            guard client.round != round else { return false }
+            if hasTime(at: now) { client.round = round } else { hasDeferred = true }
+            return !isOver
+        }
+
+        mutating func endIteration() {
+            if !hasDeferred { round &+= 1 }
+            (clientCount, endsAt, isOver, hasDeferred) = (0, nil, false, false)
+        }
+    }
+
+    /// How much is read at a time while the budget is exhausted, so that the backlogs of clients stay in the kernel.
+    package static var frugalByteCount: Int { 4 << 10 }
+    private static var heavyByteCount: Int { 1 << 10 }
+
+    package let budget: BufferBudget?
+    private var light = Slice(length: .milliseconds(8), stride: 16)
+    private var heavy = Slice(length: .milliseconds(2), stride: 1)
+
+    package init(within budget: BufferBudget?) { self.budget = budget }
+
+    package var byteCount: Int {
+        budget?.isExhausted == true ? Self.frugalByteCount : EventLoop.readBufferByteCount
+    }
+
+    /// Whether a client that has input is read from now; otherwise it asks again in the next iteration.
+    @inline(__always)
+    package mutating func admits(_ client: inout Client, at now: () -> Instant) -> Bool {
+        client.isHeavy ? heavy.admits(&client, at: now) : light.admits(&client, at: now)
+    }
+
+    /// Whether a client that has just filled the loop's buffer is read from once more.
+    package mutating func admitsMore(at now: () -> Instant) -> Bool { heavy.hasTime(at: now) }
+
+    package mutating func endIteration() {
+        light.endIteration()
+        heavy.endIteration()
+    }
+}

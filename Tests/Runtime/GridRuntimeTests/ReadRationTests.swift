@@ -1,0 +1,55 @@
+import GridDeterminism
+import GridRuntime
+import Testing
+
+@Suite("Which clients a loop reads from")
+struct ReadRationTests {
+    private let budget = BufferBudget(memoryLimitInBytes: 640 << 20)
+
+    /// Who is read from in each iteration, when all always have so many bytes and every KiB takes 20 µs.
+    private func readers(ofByteCounts byteCounts: [Int], iterationCount: Int) -> [[Int]] {
+        var (ration, now) = (ReadRation(within: budget), Instant.zero)
+        var clients = byteCounts.map { byteCount in
+            var client = ReadRation.Client()
+            client.noteRead(byteCount: byteCount)
+            return client
+        }
+        return (0..<iterationCount).map { _ in
+            defer { ration.endIteration() }
+            return clients.indices.filter { index in
+                guard ration.admits(&clients[index], at: { now }) else { return false }
+                now = now + .microseconds(20 * (1 + byteCounts[index] >> 10))
+                return true
+            }
+        }
+    }
+
+    @Test("Heavy clients take turns, and a light one is read from in every iteration")
+    func heavyClients() {
+        let readers = readers(ofByteCounts: Array(repeating: 64 << 10, count: 5) + [50], iterationCount: 4)
+
+        #expect(readers == [[0, 1, 5], [2, 3, 5], [4, 5], [0, 1, 5]])
+    }
+
+    @Test("Very many light clients take turns too, and none is left out")
+    func lightClients() {
+        let readers = readers(ofByteCounts: Array(repeating: 50, count: 1_000), iterationCount: 3)
+
+        #expect(readers.allSatisfy { $0.count < 500 })
+        #expect(readers.flatMap(\.self) == Array(0..<1_000))
+    }
+
+    @Test("Little is read while the buffers of all connections together exhaust the budget")
+    func exhausted() {
+        let ration = ReadRation(within: budget)
+        var (first, second) = (BufferBudget.Share(), BufferBudget.Share())
+        first.set(6 << 20, in: budget)
+        #expect(ration.byteCount == 64 << 10)
+
+        second.set(4 << 20, in: budget)
+        #expect(ration.byteCount == 4 << 10)
+
+        first.set(100, in: budget)
+        #expect(ration.byteCount == 64 << 10)
+    }
+}
