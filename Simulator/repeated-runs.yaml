@@ -51,6 +51,7 @@ runs:
   - { scenario: memory-pressure, seed: 42 }
   - { scenario: one-way-partition, seed: 42 }
   - { scenario: recurring-split, seed: 42 }
+  - { scenario: request-burst, seed: 42 }
   - scenario: restart-while-split
     seed: 42
     cause: members that came back while others were cut off made all of them give up what they had

@@ -33,6 +33,7 @@ static const unsigned char scenarios[] = {
 #embed "../../configs/simulator/near-cache.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/one-way-partition.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/recurring-split.yaml" suffix(, '\f', )
+#embed "../../configs/simulator/request-burst.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/restart-while-split.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/reused-address.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/rolling-deploy.yaml" suffix(, '\f', )

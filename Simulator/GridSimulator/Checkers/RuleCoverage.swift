@@ -97,6 +97,8 @@ extension Violation.Rule {
             0
         // Only scenarios with a near cache have these.
         case .nearCopy: 0
+        // Only scenarios with a capacity have these.
+        case .recovery: 0
         // Only scenarios with loaders have these.
         case .singleFlight, .overtakenLoad, .changes, .notice: 0
         // Only scenarios with collections have these.

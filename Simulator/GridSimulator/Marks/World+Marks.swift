@@ -67,7 +67,7 @@ extension World {
         case .stalenessUnproven: marks.reach(.stalenessUnproven)
         case .invalidKey, .valueTooLarge, .outOfMemory, .clockTooFarAhead, .shuttingDown, .notReady,
             .needsUpgrade,
-            .notAString:
+            .notAString, .postponed:
             break
         }
     }

@@ -36,6 +36,11 @@ final class MemberLife {
         init(_ plane: consuming DataPlane) {
             self.plane = plane
         }
+
+        /// How many messages it has sent and received.
+        var messageCount: Int {
+            Int(plane.statistics.sentMessageCount + plane.statistics.receivedMessageCount)
+        }
     }
 
     /// An outbox in which something may wait.

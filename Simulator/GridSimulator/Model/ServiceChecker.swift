@@ -45,7 +45,9 @@ struct ServiceChecker {
         case .stalenessUnproven, .outdated: true
         // A quorum counts only members that agree on the owners.
         case .timedOut, .ownersUnreachable: circumstances.isReshaping && call.demandsOwners
-        case .invalidKey, .valueTooLarge, .outOfMemory, .clockTooFarAhead, .needsUpgrade, .notAString: false
+        case .invalidKey, .valueTooLarge, .outOfMemory, .clockTooFarAhead, .needsUpgrade, .notAString,
+            .postponed:
+            false
         }
     }
 }

@@ -39,6 +39,7 @@ extension Scenario {
         case loadingName: { loading(seed: $0, hasLimits: $1) }
         case CollectionsScenario.name: { CollectionsScenario.make(seed: $0, hasLimits: $1) }
         case ZonesScenario.name: { ZonesScenario.make(seed: $0, hasLimits: $1) }
+        case OverloadScenario.name: { OverloadScenario.make(seed: $0, hasLimits: $1) }
         default: nil
         }
     }

@@ -38,7 +38,7 @@ extension Scenario {
         scenario.startInterval = shape.duration(in: .zero ... .milliseconds(500))
         scenario.clockSpread = shape.duration(in: .zero ... .milliseconds(200))
         if shape.next(below: 3) == 0 { scenario.outboxKeyCount = 1 + shape.next(below: 20) }
-        scenario.network = network(random.stream(.scenario, 1))
+        scenario.network = .random(random.stream(.scenario, 1))
         scenario.workload = workload(random.stream(.scenario, 2))
         scenario.randomFaults = faults(random.stream(.scenario, 3))
         scenario.healing = shape.next(below: 2) == 0 ? .everybody : .core
@@ -87,21 +87,6 @@ extension Scenario {
         chance.next(below: 10) < 7 ? 3 + chance.next(below: 3) : 6 + chance.next(below: 11)
     }
 
-    private static func network(_ stream: RandomStream) -> NetworkConditions {
-        var chance = stream
-        var network = NetworkConditions()
-        network.minimumDelay = chance.duration(in: .microseconds(50) ... .milliseconds(5))
-        network.meanDelay = network.minimumDelay + chance.duration(in: .zero ... .milliseconds(20))
-        if chance.next(below: 2) == 0 { network.lossPartsPerMillion = chance.next(below: 20_000) }
-        if chance.next(below: 4) == 0 { network.corruptionPartsPerMillion = chance.next(below: 500) }
-        if chance.next(below: 3) == 0 {
-            network.maximumDatagramByteCount = 200 + chance.next(below: 1_300)
-            network.duplicationPartsPerMillion = chance.next(below: 2) * chance.next(below: 200_000)
-        }
-        if chance.next(below: 4) == 0 { network.reorderingPartsPerMillion = chance.next(below: 100_000) }
-        return network
-    }
-
     private static func workload(_ stream: RandomStream) -> Workload {
         var chance = stream
         var workload = Workload()
@@ -148,5 +133,22 @@ extension Scenario {
         if chance.next(below: 3) == 0 { faults.maximumClockStep *= 10 }
         faults.allowSuspends()
         return faults
+    }
+}
+
+extension NetworkConditions {
+    fileprivate static func random(_ stream: RandomStream) -> NetworkConditions {
+        var chance = stream
+        var network = NetworkConditions()
+        network.minimumDelay = chance.duration(in: .microseconds(50) ... .milliseconds(5))
+        network.meanDelay = network.minimumDelay + chance.duration(in: .zero ... .milliseconds(20))
+        if chance.next(below: 2) == 0 { network.lossPartsPerMillion = chance.next(below: 20_000) }
+        if chance.next(below: 4) == 0 { network.corruptionPartsPerMillion = chance.next(below: 500) }
+        if chance.next(below: 3) == 0 {
+            network.maximumDatagramByteCount = 200 + chance.next(below: 1_300)
+            network.duplicationPartsPerMillion = chance.next(below: 2) * chance.next(below: 200_000)
+        }
+        if chance.next(below: 4) == 0 { network.reorderingPartsPerMillion = chance.next(below: 100_000) }
+        return network
     }
 }

@@ -32,6 +32,7 @@ extension Scenario {
         if let rate = threadBytesPerSecond {
             lines.append("Each thread sends or receives \(ScalarSpelling.byteCount(rate))/s at most.")
         }
+        if let capacity { lines.append("Each node does \(capacity) units of work per second at most.") }
         if !lateNodes.isEmpty {
             lines.append(
                 "Only the timeline starts \(lateNodes.map(Self.memberName).joined(separator: ", ")).")

@@ -26,6 +26,8 @@ package struct Scenario: Hashable, Sendable {
     package var planeCount = 2
     /// How many bytes of messages each thread of a member writes or reads in a second; `nil` for no limit.
     package var threadBytesPerSecond: Int?
+    /// How many units of work each member does in a second; `nil` for no limit. See ``Processors``.
+    package var capacity: Int?
     /// How much later than the one before it each member starts.
     package var startInterval: Duration = .milliseconds(100)
     /// How far apart wall clocks may be.

@@ -27,7 +27,10 @@ extension World {
             for index in indexes { slow(members[index], step, for: length) }
         case .memoryLimit(let indexes, let limit):
             for index in indexes { members[index].memoryLimitInBytes = limit }
-        case .leave(let indexes): for index in indexes { leave(members[index]) }
+        case .leave(let indexes):
+            for case let life? in indexes.map({ members[$0].life }) {
+                GracefulLeave(of: life, in: self).begin()
+            }
         case .clockStep(let indexes, let milliseconds):
             for index in indexes { members[index].stepClock(by: milliseconds, at: now) }
         case .clockDrift(let indexes, let rate):

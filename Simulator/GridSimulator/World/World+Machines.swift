@@ -29,6 +29,9 @@ extension World {
     func handle(_ event: ConnectionEvent, by machine: Machine, _ life: MemberLife) {
         guard !life.isOver else { return }
         if let number = machine.planeNumber {
+            if case .received(_, let bytes) = event {
+                processors?.spend(messageCount: 0, byteCount: bytes.count, on: number, of: life, in: self)
+            }
             drivePlane(number, of: life) { plane, moment, effects in
                 report(event, to: &plane, machine, life, at: moment, into: &effects)
             }
@@ -153,7 +156,12 @@ extension World {
             effects.removeAll()
             swap(&effects, &sparePlaneEffects)
         }
+        let formerCount = processors == nil ? 0 : box.messageCount
         body(&box.plane, members[life.member].moment(at: now), &effects)
+        processors?.spend(
+            messageCount: box.messageCount - formerCount, byteCount: effects.links.writtenByteCount,
+            on: number,
+            of: life, in: self)
         perform(effects.links, of: .plane(number), life)
         for completed in effects.completed
         where !sequences.take(completed, from: life, plane: number, in: self) && !box.calls.take(completed) {
@@ -265,5 +273,11 @@ extension World {
         } else {
             driveNode(of: life) { node, moment, effects in node.reachedDeadline(at: moment, into: &effects) }
         }
+    }
+}
+
+extension [LinkEffect] {
+    fileprivate var writtenByteCount: Int {
+        reduce(0) { if case .write(_, let bytes) = $1 { $0 + bytes.count } else { $0 } }
     }
 }

@@ -36,6 +36,7 @@ extension World {
             random: SeededRandom(seed: seeds.next()), placements: placements)
         life.startedAt = now
         member.life = life
+        processors?.began(life, in: self)
         // Whoever knew the former process may not know of this one yet.
         if member.lifeCount > 1 { disturb([member], until: now) }
         inspector.began(life)
@@ -78,38 +79,9 @@ extension World {
             }
         }
         abandonOperations(of: life)
+        processors?.ended(life)
         sequences.abandonCalls(of: life, in: self)
         for box in life.planes { box.calls.abandon() }
-    }
-
-    /// How long a process that leaves waits at most for its outboxes to drain.
-    private static let leavePatience: Duration = .seconds(5)
-    /// How long it waits at most until everybody who could be told has been told.
-    private static let farewellPatience: Duration = .seconds(5)
-    private static let leavePollInterval: Duration = .milliseconds(100)
-
-    /// Says good-bye and then ends, once nothing is left to hand on.
-    func leave(_ member: SimulatedMember) {
-        guard let life = member.life else { return }
-        life.isLeaving = true
-        disturb([member], until: now + Self.leavePatience + Self.farewellPatience)
-        driveNode(of: life) { node, moment, effects in
-            node.leave(handingOverFor: Self.leavePatience, at: moment, into: &effects)
-        }
-        queue.schedule(
-            .departure(life, patienceEndsAt: now + Self.leavePatience + Self.farewellPatience), at: now)
-    }
-
-    func depart(_ life: MemberLife, patienceEndsAt end: Instant) {
-        let member = members[life.member]
-        let event = WorldEvent.departure(life, patienceEndsAt: end)
-        guard !life.isOver, !isDeferred(event, by: member, on: .control) else { return }
-        guard now >= end || (life.node.hasLeft && life.outboxStatistics.isEmpty) else {
-            return queue.schedule(event, at: now + Self.leavePollInterval)
-        }
-        note("\(member.name) has left", .life, by: member.index)
-        marks.reach(life.outboxStatistics.isEmpty ? .leftEmpty : .leftEarly)
-        self.end(member, isSilent: false)
     }
 
     // MARK: Changes of views

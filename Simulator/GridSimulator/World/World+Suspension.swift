@@ -9,6 +9,8 @@ extension World {
     ) -> Bool {
         if isSuspended(member, with: event()) { return true }
         guard !member.threads.isEmpty, !member.isProceeding else { return false }
+        // As in an event loop, the timers of a busy thread do not wait behind its input.
+        if processors != nil, !member.isSlow(at: now), case .wake = event() { return false }
         return isBusy(member, machine, with: event())
     }
 
@@ -88,6 +90,7 @@ extension World {
 
     /// The thread of a machine turns to an event, which takes a slow process its time.
     private func occupy(_ member: SimulatedMember, _ machine: Machine) {
-        member.threads[machine.index].freeAt = member.isSlow(at: now) ? now + member.stepTime : now
+        let start = processors == nil ? now : max(now, member.threads[machine.index].freeAt)
+        member.threads[machine.index].freeAt = member.isSlow(at: now) ? start + member.stepTime : start
     }
 }

@@ -38,6 +38,18 @@ extension World {
         let plane = Machine.plane(client.number % scenario.planeCount)
         guard !isDeferred(.request(client: client.number), by: member, on: plane) else { return }
         let intention = client.nextIntention(at: now)
+        guard let processors, let life = member.life else {
+            return issueNext(intention, of: client, at: member)
+        }
+        processors.admit(intention, at: client.number % scenario.planeCount, of: life, in: self) {
+            [unowned self] in
+            issueNext(intention, of: client, at: member)
+        }
+    }
+
+    private func issueNext(
+        _ intention: RequestIntention, of client: WorkloadClient, at member: SimulatedMember
+    ) {
         scheduleNextRequest(of: client)
         guard scenario.workload.selection?.contains(intention.number, of: client.number) ?? true else {
             return
@@ -114,6 +126,7 @@ extension World {
         if followedKey == history[operation].key {
             note("operation \(operation): \(answer.account)", .key, by: history[operation].member)
         }
+        processors?.answered(operation, with: answer, at: now)
         history[operation].answeredAt = now
         history[operation].answer = answer
         history.removePending(operation)
@@ -202,6 +215,7 @@ extension OperationFailure {
         case .notReady: "not ready"
         case .needsUpgrade: "needs upgrade"
         case .notAString: "not a string"
+        case .postponed: "postponed"
         }
     }
 }

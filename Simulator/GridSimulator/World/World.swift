@@ -49,6 +49,8 @@ package final class World {
     /// What the model knows of the operations in the history that are under way.
     var tickets: [Int: ModelChecker.Ticket] = [:]
     let sequences: SequenceDriver
+    /// `nil` unless the members have a capacity.
+    let processors: Processors?
     /// How many events have happened.
     @safe @exclusivity(unchecked) package internal(set) var eventCount = 0
     /// Counts whatever may change who owns what in anybody's view.
@@ -104,6 +106,7 @@ package final class World {
         model = ModelChecker(scenario, keys: keys)
         sequences = SequenceDriver(scenario.workload, keys: keys, random: random)
         observer = OutcomeObserver(scenario, timeline: timeline)
+        processors = Processors(scenario)
         trace = Trace(sink: traceSink)
         network.delay(scenario.memberZones, by: scenario.zoneDelays)
     }
@@ -119,6 +122,11 @@ package final class World {
         advance(to: Instant.zero + scenario.duration)
         if scenario.settleTime > .zero { comeToRest() }
         for member in members { if let life = member.life { markStatistics(of: life) } }
+        if processors != nil, !inspector.hasFailed {
+            for problem in RecoveryChecker(scenario)?.check(history.operations) ?? [] {
+                inspector.report(.recovery, problem, in: self)
+            }
+        }
         judgeOutcomes()
         recorder?.finish(self)
         return SimulationReport(of: self)
@@ -206,7 +214,7 @@ package final class World {
         case .start(let member): start(members[member])
         case .resume(let member): resume(members[member])
         case .proceed(let member, let machine): proceed(members[member], machine)
-        case .departure(let life, let end): depart(life, patienceEndsAt: end)
+        case .departure(let life, let end): GracefulLeave(of: life, in: self).finish(by: end)
         case .lookedUp(let life, let seed): lookedUp(seed, by: life)
         case .dissent(let life, let dissenter): compareView(with: dissenter, by: life)
         case .sweep(let life): BackgroundWork(of: life, in: self).sweep()

@@ -123,7 +123,7 @@ extension CommandOperand {
         let names =
             ShippedScenario.all.map(\.name) + [
                 Scenario.randomName, Scenario.briefName, Scenario.loadingName, CollectionsScenario.name,
-                ZonesScenario.name,
+                ZonesScenario.name, OverloadScenario.name,
             ]
         return CommandOperand(
             placeholder: "SCENARIO", isRequired: isRequired, completion: Completion.file.adding(names))

@@ -84,6 +84,11 @@ extension Scenario {
             "Bytes of messages that each thread sends or receives per second; other messages wait meanwhile. "
                 + "Unlike `network.bandwidth` it is not a fault (default: unlimited)."
         ),
+        Field(
+            "capacity", \.capacity, .optional(.count(in: 100...100_000_000)),
+            "CPU capacity of each node, in units of work per second. A client's request, a message that is sent or "
+                + "received, and each KiB of these are one unit. Clients wait while a node is busy (default: unlimited)."
+        ),
     ]
 }
 

@@ -1,0 +1,98 @@
+import GridDeterminism
+import GridLink
+import GridNode
+import GridReplication
+import GridStore
+
+/// The CPUs of the members of a scenario with a ``Scenario/capacity``, and the back-pressure by which they admit their clients.
+final class Processors {
+    /// The gate of one data plane.
+    private final class Entrance {
+        let gate: RequestGate
+        /// When it is served next, if nothing is released before.
+        var dueAt: Instant?
+
+        init(_ gate: RequestGate) { self.gate = gate }
+    }
+
+    private static let bytesPerUnit = 1_024
+
+    /// How long one unit of work takes a data plane.
+    private let unitTime: Duration
+    /// By member and plane.
+    private var entrances: [[Entrance]]
+    /// By the number of an operation that is under way.
+    private var charges: [Int: (gate: RequestGate, charge: RequestGate.Charge)] = [:]
+
+    init?(_ scenario: Scenario) {
+        guard let capacity = scenario.capacity else { return nil }
+        unitTime = .seconds(1) * scenario.planeCount / capacity
+        entrances = Array(repeating: [], count: scenario.nodeCount)
+    }
+
+    func began(_ life: MemberLife, in world: World) {
+        world.members[life.member].threads = Array(repeating: SimulatedThread(), count: life.planes.count + 1)
+        let byteLimit = RequestGate.byteLimit(
+            memoryLimitInBytes: life.replica.store.memoryLimitInBytes, planeCount: life.planes.count)
+        entrances[life.member] = life.planes.indices.map { plane in
+            let gate = RequestGate(for: life.configuration.dataPlane, byteLimit: byteLimit)
+            gate.onDue = { [unowned self, unowned world] in serve(plane, of: life, at: world.now, in: world) }
+            return Entrance(gate)
+        }
+    }
+
+    func ended(_ life: MemberLife) {
+        for entrance in exchange(&entrances[life.member], with: []) { entrance.gate.close() }
+    }
+
+    // MARK: Work
+
+    /// A data plane has sent or received so many messages and bytes.
+    func spend(messageCount: Int, byteCount: Int, on plane: Int, of life: MemberLife, in world: World) {
+        let (member, index) = (world.members[life.member], Machine.plane(plane).index)
+        guard !life.isOver else { return }
+        let time = unitTime * (messageCount * Self.bytesPerUnit + byteCount) / Self.bytesPerUnit
+        member.threads[index].freeAt = max(member.threads[index].freeAt, world.now) + time
+    }
+
+    // MARK: Admission
+
+    /// Calls `issue` when a client's request may begin, or its process has ended; the client sends nothing else meanwhile.
+    func admit(
+        _ intention: RequestIntention, at plane: Int, of life: MemberLife, in world: World,
+        _ issue: @escaping () -> Void
+    ) {
+        let gate = entrances[life.member][plane].gate
+        let byteCount = intention.kind == .read ? 0 : intention.valueByteCount
+        let begin = { [unowned self, unowned world] in
+            let number = world.history.operations.count
+            issue()
+            spend(messageCount: 1, byteCount: byteCount, on: plane, of: life, in: world)
+            guard number < world.history.operations.count, world.history[number].answeredAt == nil else {
+                return
+            }
+            charges[number] = (gate, gate.charge(byteCount: byteCount, at: world.now))
+        }
+        guard let lane = gate.obstacle(byteCount: byteCount, at: world.now) else { return begin() }
+        gate.wait(in: lane, begin)
+    }
+
+    func answered(_ operation: Int, with answer: CacheAnswer, at now: Instant) {
+        guard let (gate, charge) = charges.removeValue(forKey: operation) else { return }
+        let hasTimedOut = if case .failed(.timedOut) = answer { true } else { false }
+        gate.release(charge, hasTimedOut: hasTimedOut, at: now)
+    }
+
+    private func serve(_ plane: Int, of life: MemberLife, at time: Instant, in world: World) {
+        func step(in world: World) {
+            guard !life.isOver,
+                !world.isDeferred(.step(step), by: world.members[life.member], on: .plane(plane))
+            else { return }
+            let entrance = entrances[life.member][plane]
+            guard let next = entrance.gate.serve(at: world.now), exchange(&entrance.dueAt, with: next) != next
+            else { return }
+            serve(plane, of: life, at: max(next, world.now + .microseconds(1)), in: world)
+        }
+        world.queue.schedule(.step(step), at: time)
+    }
+}

@@ -1,0 +1,55 @@
+import GridDeterminism
+import GridReplication
+import GridSimulator
+import GridVersioning
+import Testing
+
+@Suite("Recovery after a burst")
+struct RecoveryTests {
+    /// Ten seconds with a burst in the fourth.
+    private var scenario: Scenario {
+        var scenario = Scenario(name: "burst")
+        scenario.duration = .seconds(10)
+        scenario.workload.operationsPerSecond = 100
+        scenario.workload.rateChanges = [
+            RateChange(at: .seconds(3), operationsPerSecond: 9_000),
+            RateChange(at: .seconds(4), operationsPerSecond: 100),
+        ]
+        return scenario
+    }
+
+    /// The verdicts on a read every 10 ms that takes 1 ms, of which `change` may drop or alter those from 3 s until `end`.
+    private func verdicts(until end: Int, _ change: (inout OperationRecord?) -> Void) -> [String?]? {
+        let operations = (0..<1_000).compactMap { number -> OperationRecord? in
+            var record: OperationRecord? = OperationRecord(
+                number: number, client: 0, member: 0, life: 1, kind: .read, key: 0,
+                request: .read(key: [1], level: .one), begunAt: .zero + .milliseconds(10 * number),
+                versionFloor: .zero)
+            record?.answer = .missing
+            record?.answeredAt = .zero + .milliseconds(10 * number + 1)
+            if (300..<end * 100).contains(number) { change(&record) }
+            return record
+        }
+        return RecoveryChecker(scenario)?.check(operations)
+    }
+
+    @Test(
+        "Errors, lost goodput and slow replies are wrong from two seconds after the burst", arguments: [6, 8])
+    func degraded(end: Int) {
+        let found = [
+            verdicts(until: end) { $0?.answer = .failed(.interrupted(writes: true)) },
+            verdicts(until: end) { $0 = nil },
+            verdicts(until: end) { $0?.answeredAt = .zero + .seconds(11) },
+        ]
+
+        #expect(found.map { $0?.map { $0 != nil } } == Array(repeating: [end == 8], count: 3))
+    }
+
+    @Test("A scenario with a crash is not judged")
+    func crash() {
+        var scenario = scenario
+        scenario.timeline = [TimedFault(at: .seconds(5), .crash([0]))]
+
+        #expect(RecoveryChecker(scenario) == nil)
+    }
+}
