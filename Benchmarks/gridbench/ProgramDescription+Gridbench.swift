@@ -90,6 +90,9 @@ extension ProgramDescription {
             "origin", [CommandOption("--calls", "N", "Number of calls (default: 1000000).")],
             "Check loaders at four full members against an origin that changes."),
         CommandDescription(
+            "stampede", [CommandOption("--tasks", "N", "Number of tasks (default: 10,000).")],
+            "Check that many tasks which call a loader at once load each key once, and store it."),
+        CommandDescription(
             "tags",
             [
                 CommandOption(
@@ -169,6 +172,18 @@ extension ProgramDescription {
             ] + comparison(defaultLoads: "").suffix(4),
             "Measure a join, a leave and a crash on large nodes, beside a slot migration of Valkey 9. Fails if a client "
                 + "sees an error, a p99 above 5 ms or a wait above 100 ms, or if the join takes more CPU than Valkey."
+        ),
+        CommandDescription(
+            "overload",
+            [
+                CommandOption("--seconds", "N", "Duration of each burst (default: 3)."),
+                CommandOption("--rounds", "N", "Number of bursts of each size (default: 3)."),
+                CommandOption("--memory", "MIB", "Memory limit of each server (default: 128)."),
+                CommandOption(
+                    "--quota", "PERCENT", "Stop each server for the rest of every 100 ms (default: 100)."),
+            ] + comparison(defaultLoads: "").suffix(4),
+            "Offer three full nodes, and Valkey, 0.5 to 10 times their capacity. Fails on an error, a false death, goodput "
+                + "below 80% of its peak, too much resident memory, or a p99 that has not recovered after 2 s."
         ),
         CommandDescription(
             "sessions", [rounds, only("loads")],

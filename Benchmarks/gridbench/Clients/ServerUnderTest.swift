@@ -104,10 +104,17 @@ final class ServerUnderTest {
     }
 
     /// The memory that nobody else uses.
-    var residentByteCount: Int {
+    var residentByteCount: Int { byteCount(inStatusField: "RssAnon:") }
+
+    /// The most memory that it has had resident, its program included.
+    var peakResidentByteCount: Int { byteCount(inStatusField: "VmHWM:") }
+
+    var processIdentifier: pid_t { process.processIdentifier }
+
+    private func byteCount(inStatusField name: String) -> Int {
         let path = "/proc/\(process.processIdentifier)/status"
         let status = (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
-        let line = status.split(separator: "\n").first { $0.hasPrefix("RssAnon:") }
+        let line = status.split(separator: "\n").first { $0.hasPrefix(name) }
         return (line?.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0) << 10
     }
 

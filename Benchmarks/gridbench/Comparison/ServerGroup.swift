@@ -16,6 +16,8 @@ struct ServerGroup {
     private var servers: [ServerUnderTest] = []
     private let copyCount: Int
     private var node: (path: String, threadCount: Int, memoryInMebibytes: Int) = ("", 0, 0)
+    /// Further flags of each node.
+    private var nodeArguments: [String] = []
     private var startedCount = 0
     private var folder: TemporaryFolder?
     /// That of the nodes that have ended.
@@ -24,12 +26,12 @@ struct ServerGroup {
     /// Starts a cluster of `gridcached`, and returns when all nodes agree on it and have their slots.
     init(
         nodes shape: ClusterShape, path: String, threadCount: Int,
-        memoryInMebibytes: Int = ServerKind.defaultMemoryInMebibytes
+        memoryInMebibytes: Int = ServerKind.defaultMemoryInMebibytes, arguments: [String] = []
     )
         throws(CommandProblem)
     {
         copyCount = shape.copyCount
-        node = (path, threadCount, memoryInMebibytes)
+        (node, nodeArguments) = ((path, threadCount, memoryInMebibytes), arguments)
         for _ in 0..<shape.nodeCount { try startNode() }
         try waitForNodes()
     }
@@ -49,7 +51,7 @@ struct ServerGroup {
     private mutating func startNode() throws(CommandProblem) {
         let seed = servers.isEmpty ? nil : try Self.fields(of: servers[0])["node_address"]
         let membership =
-            ["--replica-count", "\(copyCount)", "--resp-cluster", "true"]
+            ["--replica-count", "\(copyCount)", "--resp-cluster", "true"] + nodeArguments
             + (seed.map { ["--seed-addrs", $0] } ?? [])
         let (node, name) = (node, "node-\(startedCount)")
         servers.append(
@@ -157,6 +159,18 @@ struct ServerGroup {
     }
 
     var entryPort: UInt16 { servers[0].port }
+
+    var ports: [UInt16] { servers.map(\.port) }
+
+    var processIdentifiers: [pid_t] { servers.map(\.processIdentifier) }
+
+    /// A field of `INFO` at each server.
+    func values(of field: String) throws(CommandProblem) -> [String?] {
+        try servers.map(Self.fields).map { $0[field] }
+    }
+
+    /// The most that any one server has had.
+    var peakResidentByteCount: Int { servers.map(\.peakResidentByteCount).max() ?? 0 }
 
     var processorTime: Duration { servers.map(\.processorTime).reduce(pastProcessorTime, +) }
 

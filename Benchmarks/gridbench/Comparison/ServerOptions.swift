@@ -10,8 +10,8 @@ struct ServerOptions {
     let nodePath: String
     let peerPath: String
 
-    init(_ arguments: ParsedCommand) throws(CommandProblem) {
-        valueByteCount = try arguments.number("--bytes", in: 1...4_096) ?? 100
+    init(_ arguments: ParsedCommand, largestValueByteCount: Int = 4_096) throws(CommandProblem) {
+        valueByteCount = try arguments.number("--bytes", in: 1...largestValueByteCount) ?? 100
         threadCount = try arguments.number("--threads", in: 0...64) ?? 0
         nodePath =
             if let path = arguments["--gridcached"] { path } else {
