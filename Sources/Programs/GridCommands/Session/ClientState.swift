@@ -7,12 +7,13 @@ import GridReplication
 struct ClientState: Sendable {
     /// After so many commands a client is closed that has not authenticated: their errors, unread, would fill the memory.
     static var maximumAnonymousCommandCount: Int { 64 }
+    private static var frugalOutputByteCount: Int { 16 << 10 }
 
     /// Which connection this is.
     let connection: ClientConnection
     let configuration: SessionConfiguration
     /// That of the configuration, or less while the session is frugal.
-    var outputHighWaterByteCount: Int
+    private(set) var outputHighWaterByteCount: Int
     let facilities: ClientFacilities
     /// Who the client is; `nil` until it has authenticated, if it has to.
     private(set) var user: User?
@@ -93,6 +94,52 @@ struct ClientState: Sendable {
         self.user = user
         if user != nil { anonymousCommandCount = 0 }
         isRestricted = !(user?.mayDoEverything ?? false)
+    }
+
+    mutating func setFrugal(_ isFrugal: Bool) {
+        let usual = configuration.outputHighWaterByteCount
+        outputHighWaterByteCount = isFrugal ? min(usual, Self.frugalOutputByteCount) : usual
+    }
+
+    /// Forgets what concerned the previous command.
+    @inline(__always)
+    mutating func beginCommand(number: UInt64, in frame: BinaryFrame?, at start: WallTime) {
+        if isRestricted, user == nil { anonymousCommandCount += 1 }
+        (now, commandNumber, latestCommand) = (start, number, CommandPlace())
+        (scriptNanoseconds, rehearsedEvents) = (0, nil)
+        if mutedCommandCount > 0 {
+            if mutedCommandCount < .max { mutedCommandCount -= 1 }
+            reply.mute()
+        }
+        (isSilent, binaryFrame) = (false, frame)
+    }
+
+    /// Hands a command the answers to its requests; returns what it needs next, or `nil` after writing its error.
+    mutating func goOn(_ continuation: CommandContinuation, after answers: [CacheAnswer], isUpdate: Bool?)
+        -> CommandOutcome?
+    {
+        do throws(CommandError) {
+            if let isUpdate, let error = CommandError(failuresOf: answers, isUpdate: isUpdate) { throw error }
+            return try continuation(configuration.dialect == .memcached ? answers.asItems : answers, &self)
+        } catch {
+            write(error)
+            return nil
+        }
+    }
+
+    /// The same for the result of its survey.
+    mutating func goOn(
+        _ continuation: SurveyContinuation, after result: Result<SurveyFindings, OperationFailure>
+    ) -> CommandOutcome? {
+        do throws(CommandError) {
+            switch result {
+            case .success(let findings): return try continuation(findings, &self)
+            case .failure(let failure): throw CommandError(failure, isUpdate: false)
+            }
+        } catch {
+            write(error)
+            return nil
+        }
     }
 
     /// Forgets everything that the client said; returns what it listened to.

@@ -1,7 +1,5 @@
 /// The memory that a session holds for its client.
 extension CommandSession {
-    private static var frugalOutputByteCount: Int { 16 << 10 }
-
     /// The bytes of the requests that are not answered, and of the answers whose replies are not written.
     package var heldByteCount: Int {
         // Mutating for the same reason as ``output``.
@@ -20,9 +18,8 @@ extension CommandSession {
     package var isFrugal: Bool {
         mutating get { pipeline.isFrugal }
         set {
-            let usual = client.configuration.outputHighWaterByteCount
             pipeline.isFrugal = newValue
-            client.outputHighWaterByteCount = newValue ? min(usual, Self.frugalOutputByteCount) : usual
+            client.setFrugal(newValue)
         }
     }
 

@@ -237,15 +237,7 @@ package struct CommandSession: ~Copyable {
     /// Begins the command that the parser holds; returns what it needs from outside, if anything.
     private mutating func beginCommand(by replica: Replica?, at now: WallTime) -> SessionStep? {
         (commandCount, blockCount) = (commandCount + 1, 0)
-        if client.isRestricted, isAnonymous { client.anonymousCommandCount += 1 }
-        (client.now, client.commandNumber) = (now, commandCount)
-        client.latestCommand = CommandPlace()
-        (client.scriptNanoseconds, client.rehearsedEvents) = (0, nil)
-        if client.mutedCommandCount > 0 {
-            if client.mutedCommandCount < .max { client.mutedCommandCount -= 1 }
-            client.reply.mute()
-        }
-        (client.isSilent, client.binaryFrame) = (false, parser.binary.frame)
+        client.beginCommand(number: commandCount, in: parser.binary.frame, at: now)
         if parser.request.refusal == nil,
             parser.request.isHTTP(isMemcached: client.configuration.dialect == .memcached)
         {
@@ -305,7 +297,7 @@ package struct CommandSession: ~Copyable {
         guard case .proceed(let requests, let continuation) = outcome, requests.count == 1,
             let answer = executor?.answer(requests[0], at: now, waking: &wokenOutboxes)
         else { return carryOut(outcome) }
-        goOn(continuation, after: [answer], isUpdate: requests[0].isUpdate)
+        followUp = client.goOn(continuation, after: [answer], isUpdate: requests[0].isUpdate)
         return nil
     }
 
@@ -427,21 +419,9 @@ package struct CommandSession: ~Copyable {
             precondition(answers.count == count, "\(count) requests have \(answers.count) answers")
             client.write(reply, answers)
         case .awaitingFollowUp(let continuation, let isUpdate):
-            goOn(continuation, after: answers, isUpdate: isUpdate)
+            followUp = client.goOn(continuation, after: answers, isUpdate: isUpdate)
         case .ready, .awaitingSurvey, .awaitingAdministration, .blocked, .closing, .aborted:
             preconditionFailure("no command waits for answers")
-        }
-    }
-
-    private mutating func goOn(
-        _ continuation: CommandContinuation, after answers: [CacheAnswer], isUpdate: Bool?
-    ) {
-        do throws(CommandError) {
-            if let isUpdate, let error = CommandError(failuresOf: answers, isUpdate: isUpdate) { throw error }
-            followUp = try continuation(
-                client.configuration.dialect == .memcached ? answers.asItems : answers, &client)
-        } catch {
-            client.write(error)
         }
     }
 
@@ -453,14 +433,7 @@ package struct CommandSession: ~Copyable {
             preconditionFailure("no command waits for what is found among the keys")
         }
         phase = .ready
-        do throws(CommandError) {
-            switch result {
-            case .success(let findings): followUp = try continuation(findings, &client)
-            case .failure(let failure): throw CommandError(failure, isUpdate: false)
-            }
-        } catch {
-            client.write(error)
-        }
+        followUp = client.goOn(continuation, after: result)
     }
 
     /// Writes the reply of the command in progress.
