@@ -1,7 +1,6 @@
-import GridDeterminism
-import GridRuntime
+private import GridDeterminism
 
-/// Decides which clients of a loop are read from while the node's ``GridRuntime/BufferBudget`` is exhausted.
+/// Decides which clients of a loop are read from while the node's ``BufferBudget`` is exhausted.
 ///
 /// A client that holds little is always read from. One that holds more is not while its requests are being carried out. If it needs
 /// more input instead, it waits for a turn, in which it may send the rest of one request.
@@ -10,10 +9,10 @@ import GridRuntime
 /// little in those, so clients that send or read slowly cannot hold up the others.
 ///
 /// Confined to the thread of its loop.
-final class ReadTurns {
+package final class ReadTurns {
     /// What a connection holds, and what it waits for.
-    struct Usage {
-        enum Activity {
+    package struct Usage {
+        package enum Activity {
             /// Its requests are being carried out.
             case working
             case needsInput
@@ -27,10 +26,19 @@ final class ReadTurns {
         let missingByteCount: Int
         let commandCount: UInt64
         let receivedByteCount: Int
+
+        package init(
+            activity: Activity, heldByteCount: Int, missingByteCount: Int, commandCount: UInt64,
+            receivedByteCount: Int
+        ) {
+            (self.activity, self.commandCount) = (activity, commandCount)
+            (self.heldByteCount, self.missingByteCount) = (heldByteCount, missingByteCount)
+            self.receivedByteCount = receivedByteCount
+        }
     }
 
     /// The state of one connection.
-    final class Claim {
+    package final class Claim {
         fileprivate enum State: Equatable {
             case idle
             case queued
@@ -39,7 +47,7 @@ final class ReadTurns {
         }
 
         /// Called when the connection has got its turn.
-        var onTurn: (() -> Void)?
+        package var onTurn: (() -> Void)?
 
         fileprivate var state = State.idle
         fileprivate var usage: Usage?
@@ -49,13 +57,15 @@ final class ReadTurns {
         fileprivate var reviewedByteCount: Int?
         fileprivate var isSlow = false
 
-        /// Whether nothing is counted for it.
-        var isClear: Bool { usage == nil }
+        package init() {}
 
-        var isQueued: Bool { state == .queued }
+        /// Whether nothing is counted for it.
+        package var isClear: Bool { usage == nil }
+
+        fileprivate var isQueued: Bool { state == .queued }
 
         /// How much is read at a time during its turn, so that little of the next request comes along; `nil` outside of one.
-        var readByteLimit: Int? {
+        package var readByteLimit: Int? {
             guard case .turn = state, let usage else { return nil }
             return max(usage.missingByteCount, usage.heldByteCount / 8) + ReadRation.frugalByteCount
         }
@@ -77,13 +87,13 @@ final class ReadTurns {
     private var isServingDue = false
     private var timer: LoopTimer?
 
-    init(on loop: EventLoop, within budget: BufferBudget) {
+    package init(on loop: EventLoop, within budget: BufferBudget) {
         self.loop = loop
         self.budget = budget
     }
 
     /// Counts what a connection holds now; returns whether it may be read from.
-    func admits(_ claim: Claim, _ usage: Usage) -> Bool {
+    package func admits(_ claim: Claim, _ usage: Usage) -> Bool {
         let isHeavy = usage.heldByteCount >= BufferBudget.smallByteCount
         if usage.activity != .needsInput || !isHeavy
             || claim.state != .queued && claim.state != .turn(commandCount: usage.commandCount)
@@ -102,7 +112,7 @@ final class ReadTurns {
     }
 
     /// The connection has ended.
-    func remove(_ claim: Claim) {
+    package func remove(_ claim: Claim) {
         (claim.state, claim.onTurn) = (.idle, nil)
         count(nil, for: claim)
     }
