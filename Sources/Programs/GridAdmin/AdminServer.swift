@@ -83,11 +83,13 @@ package final class AdminServer: Sendable {
             report(request, response, clock.monotonic.elapsed(since: begin))
             return response
         }
+        let budget = node.driver.bufferBudget
         // Both serve until the task is cancelled, or one of them cannot go on.
         let problem = await withTaskGroup(of: SocketError?.self) { [server, http3] group in
             group.addTask {
                 await Self.problem { () async throws(SocketError) in
-                    try await server.run(refusal: refusal, onRefusal: onRefusal, response: response)
+                    try await server.run(
+ within: budget, refusal: refusal, onRefusal: onRefusal, response: response)
                 }
             }
             if let http3 {

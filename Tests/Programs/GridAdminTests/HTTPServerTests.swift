@@ -68,6 +68,25 @@ struct HTTPServerTests {
         }
     }
 
+    @Test("Large uploads that stop halfway hold up neither other uploads nor the end of the server")
+    func uploads() async throws {
+        try await serve { server in
+            let part = String(repeating: "x", count: 20_000)
+            let stopped = try (0..<8).map { _ in try SocketClient(connectedTo: server.boundAddress) }
+            let header = "PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4000000\r\n\r\n"
+            for client in stopped.prefix(4) { try client.send(header + part) }
+
+            let client = try SocketClient(connectedTo: server.boundAddress)
+            try client.send("PUT /b HTTP/1.1\r\nHost: x\r\nContent-Length: 40000\r\n\r\n" + part + part)
+            #expect(try await client.response().contains("PUT /b 40000"))
+            try client.send("PUT /c HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n")
+            try client.send("4e20\r\n\(part)\r\n4e20\r\n\(part)\r\n0\r\n\r\n")
+            #expect(try await client.response().contains("PUT /c 40000"))
+
+            for client in stopped.suffix(4) { try client.send(header + part) }
+        }
+    }
+
     @Test("The server reports whom it refuses, and why")
     func reportedRefusals() async throws {
         var limits = HTTPLimits()

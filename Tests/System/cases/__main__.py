@@ -50,6 +50,7 @@ CASES = {
         overload.many_large_writers,
         overload.many_small_writers,
         overload.many_large_transactions,
+        overload.many_large_uploads,
         overload.many_large_readers,
         overload.writers_beside_idle_clients,
         overload.bits_after_stall,

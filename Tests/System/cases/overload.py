@@ -5,6 +5,7 @@ import signal
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from http import HTTPStatus
 
 from Tests.System.cases.stage import Stage
 from Tests.System.cases.traffic import Traffic
@@ -63,6 +64,19 @@ def many_large_transactions(stage: Stage) -> None:
         return [command for group in groups for command in group]
 
     _write(stage, 40, commands)
+
+
+def many_large_uploads(stage: Stage) -> None:
+    """The same for 30 clients that put values of 1 MB over HTTP."""
+    node, page = _full_node(stage), stage.dice.randbytes(stage.vary(1_000_000))
+
+    def upload(one: int) -> set[int]:
+        return {node.put(f"/v1/keys/{one}-{key}", page) for key in range(20)}
+
+    with ThreadPoolExecutor(30) as pool:
+        statuses = {status for some in pool.map(upload, range(30)) for status in some}
+    stage.report(f"statuses {sorted(statuses)}", holds=statuses == {HTTPStatus.NO_CONTENT})
+    _report_memory(stage, node)
 
 
 def many_large_readers(stage: Stage) -> None:

@@ -75,6 +75,14 @@ class Node:
         finally:
             connection.close()
 
+    def put(self, path: str, body: bytes) -> int:
+        connection = http.client.HTTPConnection(*self._endpoint("http.listening"), timeout=30)
+        try:
+            connection.request("PUT", path, body)
+            return connection.getresponse().status
+        finally:
+            connection.close()
+
     def is_ready(self) -> bool:
         return self.get("/readyz")[0] == http.HTTPStatus.OK
 

@@ -24,8 +24,7 @@ package struct HTTPLimits: Hashable, Sendable {
 
     /// What a request is answered whose header announces too long a body.
     func refusal(of request: HTTPRequest) -> HTTPResponse? {
-        let announcedByteCount = request.fields[.contentLength].flatMap { Int($0) } ?? 0
-        return announcedByteCount > maximumBodyByteCount
+        request.announcedByteCount > maximumBodyByteCount
             ? .tooLarge(maximumByteCount: maximumBodyByteCount) : nil
     }
 }

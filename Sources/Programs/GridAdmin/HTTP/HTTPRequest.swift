@@ -40,6 +40,9 @@ package struct HTTPRequest: Hashable, Sendable {
         self.body = body
     }
 
+    /// The length of the body by the header; 0 if that does not tell it.
+    var announcedByteCount: Int { fields[.contentLength].flatMap { Int($0) } ?? 0 }
+
     private static func parameters<Value>(
         of query: Substring, empty: Value, decoding decode: (Substring) -> Value?
     ) -> [String: Value] {

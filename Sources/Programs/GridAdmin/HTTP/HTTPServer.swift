@@ -42,21 +42,25 @@ private import Synchronization
     /// Serves requests until the task is cancelled; then the port is free.
     ///
     /// - Parameters:
+    ///   - budget: what large bodies count against.
     ///   - refusal: what a request is answered before its body is read, or `nil` to go on.
     ///   - onRefusal: is told of each request that is refused, also because it is too long.
     ///   - response: what it is answered otherwise.
     /// - Throws: ``SocketError`` when the system refuses a thread or a descriptor.
     package func run(
+        within budget: BufferBudget = BufferBudget(memoryLimitInBytes: 0),
         refusal: @escaping @Sendable (HTTPRequest) -> HTTPResponse? = { _ in nil },
         onRefusal: @escaping @Sendable (HTTPRequest, HTTPResponse) -> Void = { _, _ in },
         response: @escaping @Sendable (HTTPRequest) async -> HTTPResponse
     ) async throws(SocketError) {
         // Not more wait than there are connections.
         let (receptions, incoming) = AsyncStream.makeStream(of: Reception.self)
-        let service = Service(
-            limits: limits, deadlines: deadlines, refusal: refusal, onRefusal: onRefusal, incoming: incoming)
         // A task for it would wait where none may wait again and again, see `EventLoop.sleep(for:)`.
         let inspector = EventLoop(name: "grid-http-time")
+        let uploads = UploadTurns(on: inspector, within: budget)
+        let service = Service(
+            limits: limits, deadlines: deadlines, uploads: uploads, refusal: refusal, onRefusal: onRefusal,
+            incoming: incoming)
         try inspector.start()
         defer { inspector.stop() }
         let daemon = unsafe try start(service)
@@ -75,6 +79,7 @@ private import Synchronization
                 }
             }
         }
+        uploads.close()
         unsafe MHD_stop_daemon(daemon)
         unsafe Unmanaged.passUnretained(service).release()
     }
@@ -122,19 +127,21 @@ private import Synchronization
 private final class Service: Sendable {
     private let limits: HTTPLimits
     private let deadlines: ConnectionDeadlines
+    private let uploads: UploadTurns
     private let refusal: @Sendable (HTTPRequest) -> HTTPResponse?
     private let onRefusal: @Sendable (HTTPRequest, HTTPResponse) -> Void
     private let incoming: AsyncStream<Reception>.Continuation
     private let heldByteCount = Atomic<Int>(0)
 
     init(
-        limits: HTTPLimits, deadlines: ConnectionDeadlines,
+        limits: HTTPLimits, deadlines: ConnectionDeadlines, uploads: UploadTurns,
         refusal: @escaping @Sendable (HTTPRequest) -> HTTPResponse?,
         onRefusal: @escaping @Sendable (HTTPRequest, HTTPResponse) -> Void,
         incoming: AsyncStream<Reception>.Continuation
     ) {
         self.limits = limits
         self.deadlines = deadlines
+        self.uploads = uploads
         self.refusal = refusal
         self.onRefusal = onRefusal
         self.incoming = incoming
@@ -190,6 +197,9 @@ private final class Service: Sendable {
             onRefusal(reception.request, refusal)
             return reception.queue(refusal)
         }
+        if let upload = reception.upload {
+            uploads.noteProgress(of: upload, byteCount: reception.request.body.count, isComplete: true)
+        }
         reception.suspend()
         if case .terminated = incoming.yield(reception) {
             reception.answer(.text(.serviceUnavailable, "the node is shutting down"))
@@ -206,7 +216,22 @@ private final class Service: Sendable {
             refuse(reception, .tooLarge(maximumByteCount: limits.maximumBodyByteCount))
         } else if held > limits.maximumHeldByteCount {
             refuse(reception, .text(.serviceUnavailable, "too many uploads in progress; try again"))
+        } else if reception.request.body.count >= BufferBudget.smallByteCount {
+            pace(reception)
         }
+    }
+
+    /// Counts a large body against the budget; the rest of it waits for a turn.
+    private func pace(_ reception: Reception) {
+        let byteCount = reception.request.body.count
+        if let upload = reception.upload {
+            return uploads.noteProgress(of: upload, byteCount: byteCount, isComplete: false)
+        }
+        let announcedByteCount = reception.request.announcedByteCount
+        guard byteCount != announcedByteCount else { return }
+        let upload = UploadTurns.Upload(announcedByteCount: announcedByteCount)
+        reception.beginUpload(upload)
+        uploads.awaitTurn(for: upload, byteCount: byteCount, suspend: reception.suspend) { reception.resume() }
     }
 
     private func refuse(_ reception: Reception, _ response: HTTPResponse) {
@@ -222,6 +247,7 @@ private final class Service: Sendable {
         unsafe reception?.pointee = nil
         let reception = unsafe Unmanaged<Reception>.fromOpaque(pointer).takeRetainedValue()
         heldByteCount.wrappingSubtract(reception.dropBody(), ordering: .relaxed)
+        if let upload = reception.upload { uploads.end(upload) }
         grant(limits.idleTimeout, to: unsafe cgrid_http_descriptor(connection), isIdle: true)
     }
 
@@ -245,6 +271,8 @@ private final class Service: Sendable {
     var refusal: HTTPResponse?
     /// Whether the connection is closed after the response.
     var endsConnection = false
+    /// There is one for a large body.
+    private(set) var upload: UploadTurns.Upload?
     private var stream: (buffer: StreamBuffer, onProgress: @Sendable (Int32) -> Void)?
     private let target: String
     private let connection: OpaquePointer
@@ -274,19 +302,26 @@ private final class Service: Sendable {
 
     func append(_ part: UnsafeRawBufferPointer) { unsafe request.body.append(contentsOf: part) }
 
+    func beginUpload(_ upload: UploadTurns.Upload) {
+        self.upload = upload
+        request.body.reserveCapacity(request.announcedByteCount)
+    }
+
     /// Returns how long the body was.
     func dropBody() -> Int {
         defer { request.body = [] }
         return request.body.count
     }
 
-    /// Has the library leave the connection alone until ``answer(_:)``.
+    /// Has the library leave the connection alone until ``resume()`` or ``answer(_:)``.
     func suspend() { unsafe MHD_suspend_connection(connection) }
+
+    func resume() { unsafe MHD_resume_connection(connection) }
 
     /// Responds to the request of a suspended connection; from any thread, once.
     func answer(_ response: HTTPResponse) {
         _ = queue(response)
-        unsafe MHD_resume_connection(connection)
+        resume()
     }
 
     /// The same with a body from `buffer`; `onProgress` is given the descriptor whenever the client has room for more.
@@ -307,7 +342,7 @@ private final class Service: Sendable {
             buffer.end()
         }
         _ = unsafe queue(response, as: message)
-        unsafe MHD_resume_connection(connection)
+        resume()
     }
 
     private static func from(context: UnsafeMutableRawPointer?) -> Unmanaged<Reception> {
@@ -321,7 +356,7 @@ private final class Service: Sendable {
         let bytes = stream?.buffer.read(upTo: room.count) {
             suspend()
             // A suspended connection is not closed.
-            return { [self] in unsafe MHD_resume_connection(connection) }
+            return { [self] in resume() }
         }
         guard let bytes else { return -1 }
         unsafe room.copyBytes(from: bytes)

@@ -201,6 +201,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             isIdle: timeout > .zero && !isMonitoring && session.idleTime(at: replica.wall) > timeout)
         guard !isOver else { return cutOff() }
         session.releaseMemory(above: roster.keptByteCount)
+        // Nothing else tells a blocked client that the budget has room again.
+        if isReadingPaused { adjustReading() }
         backlog.trimIfWorkedOff(waitingByteCount: session.bufferedByteCount)
     }
 

@@ -103,12 +103,16 @@ package final class ReadTurns {
         count(isHeavy ? usage : nil, for: claim)
         guard isHeavy, claim.state == .idle else { return !claim.isQueued }
         guard budget.isExhausted || usage.activity == .needsInput && !queue.isEmpty else { return true }
-        if usage.activity == .needsInput {
-            claim.state = .queued
-            queue.append(claim)
-            serveSoon()
-        }
+        if usage.activity == .needsInput { awaitTurn(claim, usage) }
         return false
+    }
+
+    /// Queues a connection that has no turn and needs input, however much of the budget is left.
+    package func awaitTurn(_ claim: Claim, _ usage: Usage) {
+        claim.state = .queued
+        count(usage, for: claim)
+        queue.append(claim)
+        serveSoon()
     }
 
     /// The connection has ended.
