@@ -71,7 +71,7 @@ package final class NodeDriver: Sendable {
         loops = EventLoopGroup(count: configuration.loopCount, name: "grid")
         let memoryLimit = replica.store.memoryLimitInBytes
         bufferBudget = BufferBudget(memoryLimitInBytes: memoryLimit)
-        for loop in loops.loops { loop.ration = ReadRation(within: bufferBudget) }
+        for loop in loops.loops { loop.ration = ClientRation(within: bufferBudget) }
         let byteLimit = RequestGate.byteLimit(
             memoryLimitInBytes: memoryLimit, planeCount: configuration.loopCount)
         planes = loops.loops.map { [dataPlane = configuration.node.dataPlane] in

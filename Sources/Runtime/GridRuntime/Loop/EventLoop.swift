@@ -74,7 +74,7 @@ internal import Synchronization
     /// Output buffers that wait for their next use.
     @safe @exclusivity(unchecked) package var outputBuffers = OutputBufferPool()
     /// It may be replaced before the loop is started.
-    @safe @exclusivity(unchecked) package var ration = ReadRation(within: nil)
+    @safe @exclusivity(unchecked) package var ration = ClientRation(within: nil)
 
     /// The size of the buffer that all streams of a loop receive into.
     package static let readBufferByteCount = 64 * 1024

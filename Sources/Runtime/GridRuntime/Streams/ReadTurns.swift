@@ -67,7 +67,7 @@ package final class ReadTurns {
         /// How much is read at a time during its turn, so that little of the next request comes along; `nil` outside of one.
         package var readByteLimit: Int? {
             guard case .turn = state, let usage else { return nil }
-            return max(usage.missingByteCount, usage.heldByteCount / 8) + ReadRation.frugalByteCount
+            return max(usage.missingByteCount, usage.heldByteCount / 8) + ClientRation.frugalByteCount
         }
     }
 

@@ -17,7 +17,7 @@ private import GridDeterminism
     /// The stream lets go of the socket when it closes it, so the two do not keep each other.
     private let stream: TCPStream
     @safe @exclusivity(unchecked) private var isReading = false
-    @safe @exclusivity(unchecked) private var client = ReadRation.Client()
+    @safe @exclusivity(unchecked) private var client = ClientRation.Client()
     /// Whether the stream is to be told when the operating system takes output.
     @safe @exclusivity(unchecked) private(set) var isWaitingForRoom = false
 

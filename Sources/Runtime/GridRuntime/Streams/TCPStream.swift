@@ -61,7 +61,7 @@ package final class TCPStream: @unchecked Sendable {
         didSet { if queuedByteCount > lowWaterMark { isAboveLowWaterMark = true } }
     }
 
-    /// How many bytes are read at a time at most; `nil` for the ``ReadRation`` of the loop.
+    /// How many bytes are read at a time at most; `nil` for the ``ClientRation`` of the loop.
     @safe @exclusivity(unchecked) package var readByteLimit: Int? = EventLoop.readBufferByteCount
 
     /// The other end: as an IP address once the connection stands, before that as it was given.

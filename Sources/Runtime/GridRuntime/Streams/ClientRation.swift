@@ -4,7 +4,7 @@ package import GridDeterminism
 ///
 /// The answers of peers have to wait for an iteration, so clients get only a slice of time in each. Those that miss it come first in
 /// the next ones. Clients that send much have a slice of their own, so that they do not hold up the others.
-package struct ReadRation {
+package struct ClientRation {
     /// What is remembered of one client.
     package struct Client {
         fileprivate var isHeavy = false
@@ -13,7 +13,7 @@ package struct ReadRation {
 
         package init() {}
 
-        package mutating func noteRead(byteCount: Int) { isHeavy = byteCount >= ReadRation.heavyByteCount }
+        package mutating func noteRead(byteCount: Int) { isHeavy = byteCount >= ClientRation.heavyByteCount }
     }
 
     /// A round lasts until every client with input has been read from once.

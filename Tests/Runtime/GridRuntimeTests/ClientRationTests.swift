@@ -3,14 +3,14 @@ import GridRuntime
 import Testing
 
 @Suite("Which clients a loop reads from")
-struct ReadRationTests {
+struct ClientRationTests {
     private let budget = BufferBudget(memoryLimitInBytes: 640 << 20)
 
     /// Who is read from in each iteration, when all always have so many bytes and every KiB takes 20 µs.
     private func readers(ofByteCounts byteCounts: [Int], iterationCount: Int) -> [[Int]] {
-        var (ration, now) = (ReadRation(within: budget), Instant.zero)
+        var (ration, now) = (ClientRation(within: budget), Instant.zero)
         var clients = byteCounts.map { byteCount in
-            var client = ReadRation.Client()
+            var client = ClientRation.Client()
             client.noteRead(byteCount: byteCount)
             return client
         }
@@ -41,7 +41,7 @@ struct ReadRationTests {
 
     @Test("Little is read while the buffers of all connections together exhaust the budget")
     func exhausted() {
-        let ration = ReadRation(within: budget)
+        let ration = ClientRation(within: budget)
         var (first, second) = (BufferBudget.Share(), BufferBudget.Share())
         first.set(6 << 20, in: budget)
         #expect(ration.byteCount == 64 << 10)
