@@ -89,7 +89,7 @@ package final class AdminServer: Sendable {
             group.addTask {
                 await Self.problem { () async throws(SocketError) in
                     try await server.run(
- within: budget, refusal: refusal, onRefusal: onRefusal, response: response)
+                        within: budget, refusal: refusal, onRefusal: onRefusal, response: response)
                 }
             }
             if let http3 {

@@ -17,6 +17,8 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
     private let timer: LoopTimer
     /// When the timer fires.
     @safe @exclusivity(unchecked) private var alarm = Instant.distantFuture
+    /// Whether it has fired late, and fires again after the sockets have been read.
+    private var hasPutOffAlarm = false
     private let clock = SystemClock()
     private let clusterTime: ClusterTime
     private var machine: Machine
@@ -71,6 +73,13 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
     }
 
     private func reachedDeadline() {
+        // Timers run before sockets are read, so a busy thread would take answers that have come for missing.
+        if !exchange(&hasPutOffAlarm, with: false), alarm != .distantFuture,
+            loop.now > alarm + .milliseconds(10)
+        {
+            hasPutOffAlarm = true
+            return timer.arm(at: loop.now)
+        }
         alarm = .distantFuture
         guard machine.isToTakeLong(at: loop.now) else {
             return run { $0.reachedDeadline(at: $1, into: &$2) }

@@ -70,8 +70,8 @@ struct OverloadTests {
 
         let first = cluster.answer(to: read(.unknown), at: 2)
 
-        #expect(first == .failed(.postponed(ReadSize(byteCount: 0))))
-        #expect(byteCount(of: read(ReadSize(byteCount: 0))) == 10)
+        #expect(first == .failed(.postponed(ReadSize(byteCount: 10))))
+        #expect(byteCount(of: read(ReadSize(byteCount: 10))) == 10)
     }
 
     @Test(

@@ -2,7 +2,7 @@ import GridDeterminism
 import GridRuntime
 import Testing
 
-@Suite("Which clients a loop reads from")
+@Suite("Which clients a loop serves")
 struct ClientRationTests {
     private let budget = BufferBudget(memoryLimitInBytes: 640 << 20)
 
@@ -15,6 +15,7 @@ struct ClientRationTests {
             return client
         }
         return (0..<iterationCount).map { _ in
+            ration.endIteration()
             defer { ration.endIteration() }
             return clients.indices.filter { index in
                 guard ration.admits(&clients[index], at: { now }) else { return false }
@@ -37,6 +38,23 @@ struct ClientRationTests {
 
         #expect(readers.allSatisfy { $0.count < 500 })
         #expect(readers.flatMap(\.self) == Array(0..<1_000))
+    }
+
+    @Test("Clients with large replies take turns")
+    func largeReplies() {
+        var (ration, now) = (ClientRation(within: budget), Instant.zero)
+        var clients = Array(repeating: ClientRation.Client(), count: 5)
+
+        let served = (0..<4).map { _ in
+            defer { ration.endIteration() }
+            return clients.indices.filter { index in
+                guard ration.admitsOutput(&clients[index], at: { now }) else { return false }
+                now = now + .milliseconds(1)
+                return true
+            }
+        }
+
+        #expect(served == [[0, 1], [2, 3], [4], [0, 1]])
     }
 
     @Test("Little is read while the buffers of all connections together exhaust the budget")

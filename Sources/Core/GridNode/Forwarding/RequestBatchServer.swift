@@ -215,13 +215,12 @@ struct RequestBatchServer: ~Copyable {
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, from source: ReadSource, _ part: ValuePart,
         for link: LinkID, of links: borrowing LinkTable, at wall: WallTime
     ) -> Bool {
-        guard !isLate else { return postpone(byteCount: 0, on: link, of: links) }
         let (start, hadToldMarks, executor) = (replies.count, hasToldMarks, executor)
         var withheldByteCount = 0
         let result = executor.read(key, fingerprint, from: source, part: part, at: wall) {
             metadata, stored, wholeByteCount in
-            if _slowPath(stored.count > ReadPostponement.smallByteCount),
-                start + stored.count > Self.maximumByteCount
+            if _slowPath(stored.count > (isLate ? 0 : ReadPostponement.smallByteCount)),
+                isLate || start + stored.count > Self.maximumByteCount
                     || ReadPostponement.isTooLarge(byteCount: stored.count, on: link, of: links)
             {
                 return withheldByteCount = stored.count

@@ -8,7 +8,7 @@ import GridVersioning
 /// The reply costs a few bytes, and a peer that still waits begins the read again. Silence would be cheaper for a late read, but
 /// then a wrong clock could fail every read.
 struct ReadPostponement {
-    /// A value up to this length is always sent.
+    /// A value up to this length is sent unless its read is late.
     static let smallByteCount = 4 << 10
     /// A longer value is never sent at the first attempt.
     private static let largeByteCount = 256 << 10
@@ -17,7 +17,7 @@ struct ReadPostponement {
 
     let readTimeout: Duration
 
-    /// Whether the sender has probably given up the reads of a message, which are then not even looked up.
+    /// Whether the sender has probably given up the reads of a message, which then get no value, however small.
     @inline(__always)
     func isLate(_ message: PeerMessage, at wall: WallTime) -> Bool {
         wall > message.header.clock.wall + readTimeout

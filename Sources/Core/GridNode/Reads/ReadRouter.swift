@@ -76,19 +76,22 @@ struct ReadRouter {
         }
         let part = reader.remainingByteCount > 0 ? try reader.readValuePart() : .whole
         let mayBePostponed = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
-        if mayBePostponed, postponement.isLate(message, at: now.wall) {
-            return postpone(message, byteCount: 0, over: &rpc, at: now)
-        }
+        let isLate = postponement.isLate(message, at: now.wall)
         let slot = KeySlot(of: key)
         // Looked up before the store: who ceases to be an owner in between may miss the newest write.
         let isOwner = replica.countsAsOwner(of: slot)
         let marks = replica.kinship.marks
         // The answer is stamped after that: whoever writes because of what it holds must not do so with an earlier stamp.
         let held = PartialAnswer(part, ofKey: key, in: slot, at: replica, countsAsRead: true, at: now.wall) {
-            mayBePostponed && ReadPostponement.isTooLarge(byteCount: $0, on: message.link, of: rpc.links)
+            mayBePostponed && $0 > 0
+                && (isLate || ReadPostponement.isTooLarge(byteCount: $0, on: message.link, of: rpc.links))
         }
         if let byteCount = held.withheldByteCount {
-            return postpone(message, byteCount: byteCount, over: &rpc, at: now)
+            return rpc.reply(
+                kind: DataKind.readPostponed, to: message.header.request, on: message.link, at: now
+            ) {
+                $0.writeCount(byteCount)
+            }
         }
         var answer = held.answer
         if answer.form?.metadata.isExtended == true,
@@ -102,12 +105,6 @@ struct ReadRouter {
             $0.write(ownerMark: isOwner)
             if isOld || held.wholeByteCount != nil { $0.write(marks: isOld ? marks : []) }
             if let byteCount = held.wholeByteCount { $0.writeCount(byteCount) }
-        }
-    }
-
-    private func postpone(_ message: PeerMessage, byteCount: Int, over rpc: inout PeerRPC, at now: Moment) {
-        rpc.reply(kind: DataKind.readPostponed, to: message.header.request, on: message.link, at: now) {
-            $0.writeCount(byteCount)
         }
     }
 }

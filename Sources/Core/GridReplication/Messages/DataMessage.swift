@@ -114,7 +114,7 @@ package enum DataKind {
     package static let sharedPoll: UInt8 = 94
     /// The answer to that: a byte for each key, which is 0 if it holds none.
     package static let sharedPollAnswer: UInt8 = 95
-    /// The answer to a ``read`` that may be postponed, and is: the length of the value, or 0 if that was not looked up.
+    /// The answer to a ``read`` that may be postponed, and is: the length of the value.
     package static let readPostponed: UInt8 = 97
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.

@@ -231,7 +231,9 @@ private final class Service: Sendable {
         guard byteCount != announcedByteCount else { return }
         let upload = UploadTurns.Upload(announcedByteCount: announcedByteCount)
         reception.beginUpload(upload)
-        uploads.awaitTurn(for: upload, byteCount: byteCount, suspend: reception.suspend) { reception.resume() }
+        uploads.awaitTurn(for: upload, byteCount: byteCount, suspend: reception.suspend) {
+            reception.resume()
+        }
     }
 
     private func refuse(_ reception: Reception, _ response: HTTPResponse) {

@@ -79,7 +79,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         stream.onClosed = { _ in connection.closed() }
         connection.backlog.onDue = { connection.judgeBacklog() }
         connection.claim.onTurn = { connection.adjustReading() }
-        stream.readByteLimit = nil
+        (stream.readByteLimit, stream.rationsOutput) = (nil, true)
     }
 
     private init(

@@ -1,6 +1,6 @@
 package import GridDeterminism
 
-/// Decides which clients a loop reads from in an iteration, and how much.
+/// Decides which clients a loop reads from in an iteration, and how much, and to which it sends large replies.
 ///
 /// The answers of peers have to wait for an iteration, so clients get only a slice of time in each. Those that miss it come first in
 /// the next ones. Clients that send much have a slice of their own, so that they do not hold up the others.
@@ -8,7 +8,7 @@ package struct ClientRation {
     /// What is remembered of one client.
     package struct Client {
         fileprivate var isHeavy = false
-        /// When it was last read from.
+        /// When it was last served.
         fileprivate var round: UInt32 = 0
 
         package init() {}
@@ -16,7 +16,7 @@ package struct ClientRation {
         package mutating func noteRead(byteCount: Int) { isHeavy = byteCount >= ClientRation.heavyByteCount }
     }
 
-    /// A round lasts until every client with input has been read from once.
+    /// A round lasts until every client that asks has been served once.
     private struct Slice {
         let length: Duration
         /// The clock is read for one in so many clients; it is a power of two.
@@ -26,6 +26,7 @@ package struct ClientRation {
         var endsAt: Instant?
         var isOver = false
         var hasDeferred = false
+        var wasAsked = false
 
         @inline(__always)
         mutating func hasTime(at now: () -> Instant) -> Bool {
@@ -38,24 +39,30 @@ package struct ClientRation {
 
         @inline(__always)
         mutating func admits(_ client: inout Client, at now: () -> Instant) -> Bool {
+            wasAsked = true
             guard client.round != round else { return false }
             if hasTime(at: now) { client.round = round } else { hasDeferred = true }
             return !isOver
         }
 
         mutating func endIteration() {
+            // A loop also ends an iteration after its timers, in which nobody is read from.
+            guard wasAsked || clientCount > 0 else { return }
             if !hasDeferred { round &+= 1 }
-            (clientCount, endsAt, isOver, hasDeferred) = (0, nil, false, false)
+            (clientCount, endsAt, isOver, hasDeferred, wasAsked) = (0, nil, false, false, false)
         }
     }
 
     /// How much is read at a time while the budget is exhausted, so that the backlogs of clients stay in the kernel.
     package static var frugalByteCount: Int { 4 << 10 }
+    /// Less output is sent at once.
+    static var largeOutputByteCount: Int { 32 << 10 }
     private static var heavyByteCount: Int { 1 << 10 }
 
     package let budget: BufferBudget?
     private var light = Slice(length: .milliseconds(8), stride: 16)
     private var heavy = Slice(length: .milliseconds(2), stride: 1)
+    private var output = Slice(length: .milliseconds(2), stride: 1)
 
     package init(within budget: BufferBudget?) { self.budget = budget }
 
@@ -72,7 +79,13 @@ package struct ClientRation {
     /// Whether a client that has just filled the loop's buffer is read from once more.
     package mutating func admitsMore(at now: () -> Instant) -> Bool { heavy.hasTime(at: now) }
 
+    /// Whether a client with much output is sent a part of it now; otherwise it asks again in the next iteration.
+    package mutating func admitsOutput(_ client: inout Client, at now: () -> Instant) -> Bool {
+        output.admits(&client, at: now)
+    }
+
     package mutating func endIteration() {
+        output.endIteration()
         light.endIteration()
         heavy.endIteration()
     }

@@ -64,6 +64,10 @@ package final class TCPStream: @unchecked Sendable {
     /// How many bytes are read at a time at most; `nil` for the ``ClientRation`` of the loop.
     @safe @exclusivity(unchecked) package var readByteLimit: Int? = EventLoop.readBufferByteCount
 
+    /// Whether large output waits for the ``ClientRation`` of the loop.
+    @safe @exclusivity(unchecked) package var rationsOutput = false
+    @safe @exclusivity(unchecked) private var recipient = ClientRation.Client()
+
     /// The other end: as an IP address once the connection stands, before that as it was given.
     package internal(set) var remoteAddress: NodeAddress?
 
@@ -311,7 +315,7 @@ extension TCPStream {
     /// Sends what was gathered, and reports what happened; called by the loop.
     package func endIteration() {
         let isLastTurn = if case .ending = phase { true } else { false }
-        if let socket = phase.socket {
+        if let socket = phase.socket, isLastTurn || maySend(through: socket) {
             sendOutput(through: socket, upTo: isLastTurn ? .max : Self.sentByteCountPerTurn)
         }
         // Only now, so that a failure to send does not ask for another turn.
@@ -326,6 +330,11 @@ extension TCPStream {
             isAboveLowWaterMark = false
             onDrained?()
         }
+    }
+
+    private func maySend(through socket: TCPSocket) -> Bool {
+        output.byteCount < ClientRation.largeOutputByteCount || !rationsOutput || socket.isWaitingForRoom
+            || loop.ration.admitsOutput(&recipient) { SystemClock().monotonic }
     }
 
     /// Has `endIteration` called once.
