@@ -161,7 +161,7 @@ struct RequestBatchServer: ~Copyable {
                 replica.willBeCopied(key, by: holder)
             }
             isAnswered =
-                isWelcome && read(key, fingerprint, from: source, part, for: link, of: rpc.links, at: wall)
+                isWelcome && read(key, fingerprint, from: source, part, for: link, over: &rpc, at: wall)
         case .update, .updateAndCopy:
             let rule = try reader.readUpdateRule()
             let operand = try reader.readOperand(of: rule)
@@ -213,7 +213,7 @@ struct RequestBatchServer: ~Copyable {
     /// Returns `false`, having written no reply, when the read is declined.
     private mutating func read(
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, from source: ReadSource, _ part: ValuePart,
-        for link: LinkID, of links: borrowing LinkTable, at wall: WallTime
+        for link: LinkID, over rpc: inout PeerRPC, at wall: WallTime
     ) -> Bool {
         let (start, hadToldMarks, executor) = (replies.count, hasToldMarks, executor)
         var withheldByteCount = 0
@@ -221,7 +221,7 @@ struct RequestBatchServer: ~Copyable {
             metadata, stored, wholeByteCount in
             if _slowPath(stored.count > (isLate ? 0 : ReadPostponement.smallByteCount)),
                 isLate || start + stored.count > Self.maximumByteCount
-                    || ReadPostponement.isTooLarge(byteCount: stored.count, on: link, of: links)
+                    || ReadPostponement.isTooLarge(byteCount: stored.count, on: link, of: rpc.links)
             {
                 return withheldByteCount = stored.count
             }
@@ -236,7 +236,9 @@ struct RequestBatchServer: ~Copyable {
         }
         switch result {
         case .found:
-            if withheldByteCount > 0 { return postpone(byteCount: withheldByteCount, on: link, of: links) }
+            if withheldByteCount > 0 {
+                return postpone(byteCount: withheldByteCount, on: link, of: rpc.links)
+            }
         case .missing: replies.write(RequestBatch.Reply.nothing.rawValue)
         case .unsettled, .obstructed:
             replies.truncate(to: start)

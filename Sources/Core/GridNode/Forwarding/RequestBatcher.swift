@@ -113,7 +113,9 @@ struct RequestBatcher: ~Copyable {
     }
 
     /// A batch has no ``OrderTerms``: nobody here may wait for a change of the key, and no write of concern `local` may be overtaken.
-    private func isEligible(
+    ///
+    /// It is mutating, or the whole batcher would be copied to lend it.
+    private mutating func isEligible(
         _ request: KeyRequest, key: Span<UInt8>, operandByteCount: Int, isNear: Bool, at wall: WallTime
     )
         -> Bool
