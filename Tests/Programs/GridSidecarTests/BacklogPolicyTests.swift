@@ -6,11 +6,12 @@ import Testing
 @Suite("Clients whose replies back up")
 struct BacklogPolicyTests {
     /// The verdicts of looks that are one second apart, under a limit of 100 bytes.
-    private func verdicts(sent: [Int], backlog: Int) -> [BacklogPolicy.Verdict] {
+    private func verdicts(sent: [Int], backlog: Int, isAffordable: Bool = true) -> [BacklogPolicy.Verdict] {
         var policy = BacklogPolicy(limitInBytes: 100)
         return sent.enumerated().map { second, sent in
             policy.judge(
-                sentByteCount: sent, backlogByteCount: backlog, at: Instant(nanoseconds: 0) + .seconds(second)
+                sentByteCount: sent, backlogByteCount: backlog, isAffordable: isAffordable,
+                at: Instant(nanoseconds: 0) + .seconds(second)
             )
         }
     }
@@ -24,6 +25,11 @@ struct BacklogPolicyTests {
     func runningAhead() {
         #expect(
             verdicts(sent: [1, 1, 1, 1, 2], backlog: 100) == [.wait, .runAhead, .runAhead, .runAhead, .wait])
+    }
+
+    @Test("They wait while the node cannot afford their replies")
+    func unaffordable() {
+        #expect(verdicts(sent: [1, 1, 1], backlog: 100, isAffordable: false) == [.wait, .wait, .wait])
     }
 
     @Test("Above the limit a client is closed three seconds after it last read")

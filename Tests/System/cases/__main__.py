@@ -52,6 +52,7 @@ CASES = {
         overload.many_large_transactions,
         overload.many_large_uploads,
         overload.many_large_readers,
+        overload.late_readers,
         overload.writers_beside_idle_clients,
         overload.bits_after_stall,
         overload.restart_without_eviction,

@@ -90,6 +90,19 @@ def many_large_readers(stage: Stage) -> None:
     _report_memory(stage, node, len(clients) * len(page))
 
 
+def late_readers(stage: Stage) -> None:
+    """10 clients ask for 100 MB each and read only seconds later: the replies are not buffered meanwhile."""
+    node, page = _full_node(stage), stage.dice.randbytes(stage.vary(100_000))
+    stage.client(node).expect("OK", "SET", "page", page)
+    clients = [stage.client(node) for _ in range(10)]
+    for client in clients:
+        client.socket.sendall(encode(("GET", "page")) * 1_000)
+    time.sleep(4)
+    wrong = sum(client.read() != page for client in clients for _ in range(1_000))
+    stage.report(f"{wrong} wrong replies", holds=not wrong)
+    _report_memory(stage, node)
+
+
 def writers_beside_idle_clients(stage: Stage) -> None:
     """Clients that stop within a request, or read no replies, use up the buffers: others still get on."""
     node, page = _full_node(stage), stage.dice.randbytes(stage.vary(500_000))

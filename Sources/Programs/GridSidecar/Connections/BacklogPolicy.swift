@@ -10,7 +10,8 @@ import GridDeterminism
 /// | does not read | requests are received and run, replies are buffered | it is closed |
 ///
 /// Requests are received in any case because a blocking client reads only after it has written its whole pipeline. They do not
-/// run ahead of a client that reads, because a request is usually much smaller than its reply.
+/// run ahead of a client that reads, because a request is usually much smaller than its reply. For the same reason they
+/// run ahead only while the node can afford the replies.
 struct BacklogPolicy {
     enum Verdict: Hashable {
         case wait
@@ -31,7 +32,9 @@ struct BacklogPolicy {
     init(limitInBytes: Int) { self.limitInBytes = limitInBytes }
 
     /// Judges a client that was sent `sentByteCount` bytes in all.
-    mutating func judge(sentByteCount: Int, backlogByteCount: Int, at now: Instant) -> Verdict {
+    mutating func judge(sentByteCount: Int, backlogByteCount: Int, isAffordable: Bool, at now: Instant)
+        -> Verdict
+    {
         guard let progress, progress.sentByteCount == sentByteCount else {
             progress = (sentByteCount, now)
             return .wait
@@ -39,6 +42,6 @@ struct BacklogPolicy {
         if backlogByteCount > limitInBytes {
             return now >= progress.seenAt + Self.closingDelay ? .close : .wait
         }
-        return now >= progress.seenAt + Self.runAheadDelay ? .runAhead : .wait
+        return isAffordable && now >= progress.seenAt + Self.runAheadDelay ? .runAhead : .wait
     }
 }

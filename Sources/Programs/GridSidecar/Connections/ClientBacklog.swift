@@ -30,6 +30,8 @@ final class ClientBacklog {
     private var isRunningAhead = false
     private var peakByteCount = 0
     private var share = BufferBudget.Share()
+    /// How many bytes of requests had been carried out when the replies backed up.
+    private var stalledSinceByteCount: Int?
     /// How much the client had read at the last judgement.
     private var judgedByteCount: Int?
     /// Whether it had read nothing then since the judgement before.
@@ -78,10 +80,16 @@ final class ClientBacklog {
     }
 
     /// Judges the client; after `wait`, ``onDue`` follows again, and `close` has been reported.
-    func judge(waitingByteCount: Int) -> BacklogPolicy.Verdict {
+    func judge(waitingByteCount: Int, receivedByteCount: Int) -> BacklogPolicy.Verdict {
+        let start = stalledSinceByteCount ?? receivedByteCount - waitingByteCount
+        stalledSinceByteCount = start
+        // Replies that are shorter than their requests save memory, and a client that only writes may never read them.
+        let isAffordable =
+            stream.loop.ration.budget?.isHalfUsed != true
+            || stream.queuedByteCount < receivedByteCount - start
         let verdict = policy.judge(
             sentByteCount: stream.dequeuedByteCount, backlogByteCount: measure(waitingByteCount),
-            at: stream.loop.now)
+            isAffordable: isAffordable, at: stream.loop.now)
         isRunningAhead = verdict == .runAhead
         isStalled = exchange(&judgedByteCount, with: stream.dequeuedByteCount) == stream.dequeuedByteCount
         switch verdict {
@@ -95,7 +103,7 @@ final class ClientBacklog {
     /// The client has caught up with its replies.
     func drained() {
         allowedByteCount = stream.lowWaterMark
-        (isRunningAhead, isStalled) = (false, false)
+        (isRunningAhead, isStalled, stalledSinceByteCount) = (false, false, nil)
         timer?.disarm()
     }
 

@@ -137,7 +137,9 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     }
 
     private func judgeBacklog() {
-        switch backlog.judge(waitingByteCount: session.bufferedByteCount) {
+        switch backlog.judge(
+            waitingByteCount: session.bufferedByteCount, receivedByteCount: receivedByteCount)
+        {
         case .wait: break
         case .runAhead: isAwaitingDrain = false
         case .close: return cutOff()

@@ -29,4 +29,6 @@ package final class BufferBudget: Sendable {
     package init(memoryLimitInBytes: Int) { limitInBytes = max(memoryLimitInBytes / 64, 2 << 20) }
 
     package var isExhausted: Bool { usedByteCount.load(ordering: .relaxed) >= limitInBytes }
+
+    package var isHalfUsed: Bool { usedByteCount.load(ordering: .relaxed) >= limitInBytes / 2 }
 }
