@@ -230,7 +230,7 @@ private final class Service: Sendable {
         let announcedByteCount = reception.request.announcedByteCount
         guard byteCount != announcedByteCount else { return }
         let upload = UploadTurns.Upload(announcedByteCount: announcedByteCount)
-        reception.beginUpload(upload)
+        reception.upload = upload
         uploads.awaitTurn(for: upload, byteCount: byteCount, suspend: reception.suspend) {
             reception.resume()
         }
@@ -274,7 +274,7 @@ private final class Service: Sendable {
     /// Whether the connection is closed after the response.
     var endsConnection = false
     /// There is one for a large body.
-    private(set) var upload: UploadTurns.Upload?
+    var upload: UploadTurns.Upload?
     private var stream: (buffer: StreamBuffer, onProgress: @Sendable (Int32) -> Void)?
     private let target: String
     private let connection: OpaquePointer
@@ -302,11 +302,10 @@ private final class Service: Sendable {
         hasHeader = true
     }
 
-    func append(_ part: UnsafeRawBufferPointer) { unsafe request.body.append(contentsOf: part) }
-
-    func beginUpload(_ upload: UploadTurns.Upload) {
-        self.upload = upload
-        request.body.reserveCapacity(request.announcedByteCount)
+    func append(_ part: UnsafeRawBufferPointer) {
+        // Not before its turn, because the heap would hand out memory that is resident.
+        if let upload { request.body.reserveCapacity(upload.announcedByteCount) }
+        unsafe request.body.append(contentsOf: part)
     }
 
     /// Returns how long the body was.

@@ -13,7 +13,7 @@ final class UploadTurns: @unchecked Sendable {
 
         fileprivate let claim = ReadTurns.Claim()
         /// The length of the body, or 0 if the client has not told it.
-        private let announcedByteCount: Int
+        let announcedByteCount: Int
 
         init(announcedByteCount: Int) { self.announcedByteCount = announcedByteCount }
 

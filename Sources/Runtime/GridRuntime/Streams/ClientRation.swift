@@ -20,7 +20,7 @@ package struct ClientRation {
     private struct Slice {
         let length: Duration
         /// The clock is read for one in so many clients; it is a power of two.
-        let stride: Int
+        var stride: Int
         var round: UInt32 = 1
         var clientCount = 0
         var endsAt: Instant?
@@ -57,10 +57,11 @@ package struct ClientRation {
     package static var frugalByteCount: Int { 4 << 10 }
     /// Less output is sent at once.
     static var largeOutputByteCount: Int { 32 << 10 }
+    private static var lightStride: Int { 16 }
     private static var heavyByteCount: Int { 1 << 10 }
 
     package let budget: BufferBudget?
-    private var light = Slice(length: .milliseconds(8), stride: 16)
+    private var light = Slice(length: .milliseconds(8), stride: ClientRation.lightStride)
     private var heavy = Slice(length: .milliseconds(2), stride: 1)
     private var output = Slice(length: .milliseconds(2), stride: 1)
 
@@ -73,7 +74,10 @@ package struct ClientRation {
     /// Whether a client that has input is read from now; otherwise it asks again in the next iteration.
     @inline(__always)
     package mutating func admits(_ client: inout Client, at now: () -> Instant) -> Bool {
-        client.isHeavy ? heavy.admits(&client, at: now) : light.admits(&client, at: now)
+        guard !client.isHeavy else { return heavy.admits(&client, at: now) }
+        // Short requests can exhaust the budget only with long replies, each of which takes its time.
+        light.stride = budget?.isExhausted == true ? 1 : Self.lightStride
+        return light.admits(&client, at: now)
     }
 
     /// Whether a client that has just filled the loop's buffer is read from once more.
