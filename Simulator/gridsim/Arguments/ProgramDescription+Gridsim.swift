@@ -36,7 +36,7 @@ extension CommandName {
             described(
                 .scenario(), [.seed, .configuration, .key] + CommandOption.ofOutput,
                 "Run one seed of a scenario and print a summary. SCENARIO is a YAML or JSON file, the name of a "
-                    + "shipped scenario (see 'gridsim list'), 'random', 'brief', 'loading', 'collections' or 'zones'."
+                    + "shipped scenario (see 'gridsim list'), 'random', 'brief', 'loading', 'collections', 'overload' or 'zones'."
             )
         case .plan:
             described(
