@@ -20,6 +20,10 @@ struct RequestWindow {
     /// An answer that takes longer is late, and one that takes less than `promptTime` is prompt.
     private let lateTime: Duration
     private let promptTime: Duration
+    /// After a prompt answer that takes longer, the limit grows by a quarter as much.
+    private let fastTime: Duration
+    /// How many quarters the limit has yet to grow by.
+    private var remainder = 0
     private var current = Generation()
     private var previous = Generation()
     /// When ``hasRoom(at:)`` next stops counting old requests.
@@ -34,7 +38,7 @@ struct RequestWindow {
         precondition(bounds.contains(limit), "a limit of \(limit) is outside of \(bounds)")
         self.limit = limit
         self.bounds = bounds
-        (lateTime, promptTime) = (timeout / 10 * 4, timeout / 10 * 3)
+        (lateTime, promptTime, fastTime) = (timeout / 10 * 4, timeout / 10 * 3, timeout / 10)
     }
 
     /// Whether another request may begin, whatever it costs.
@@ -57,7 +61,10 @@ struct RequestWindow {
         }
         guard beganAt <= reachedAt else { return }
         if now < beganAt + promptTime {
-            (limit, promptAt) = (min(limit + (cost + 1) / 2, bounds.upperBound), now)
+            // Growth shows in the answers only a round trip later, so it slows down as they get slower.
+            let quarterCount = remainder + (cost + 1) / 2 * (now < beganAt + fastTime ? 4 : 1)
+            (limit, remainder) = (min(limit + quarterCount / 4, bounds.upperBound), quarterCount % 4)
+            promptAt = now
         } else if beganAt >= shrunkAt, now > beganAt + lateTime, !hasTimedOut || promptAt < beganAt {
             // Requests that began before the last halving say nothing about the present limit.
             (limit, shrunkAt) = (max(limit / 2, bounds.lowerBound), now)
