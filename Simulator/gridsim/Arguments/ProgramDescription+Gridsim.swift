@@ -13,7 +13,8 @@ extension ProgramDescription {
             "SCENARIO is a YAML or JSON file, the name of a shipped scenario, 'random' (the seed chooses the "
                 + "cluster, network, workload and faults), 'brief' (a short random scenario for comparing digests), "
                 + "'loading' (a random scenario with loaders, tags and watchers), 'collections' (one with "
-                + "collections and transfers) or 'zones' (one of these in several zones).",
+                + "collections and transfers), 'zones' (one of these in several zones) or 'overload' (bursts on "
+                + "nodes of limited capacity).",
         ]
         program.commands = CommandName.allCases.map(\.description)
         program.options = [
