@@ -26,7 +26,7 @@ package struct Scenario: Hashable, Sendable {
     package var planeCount = 2
     /// How many bytes of messages each thread of a member writes or reads in a second; `nil` for no limit.
     package var threadBytesPerSecond: Int?
-    /// How many units of work each member does in a second; `nil` for no limit. See ``Processors``.
+    /// How many units of work each member does in a second, as ``Processors`` counts them, or `nil` for no limit.
     package var capacity: Int?
     /// How much later than the one before it each member starts.
     package var startInterval: Duration = .milliseconds(100)
