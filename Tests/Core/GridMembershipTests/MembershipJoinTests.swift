@@ -54,11 +54,11 @@ struct MembershipJoinTests {
         _ = node.run(until: seconds(3))
         #expect(node.isJoined)
 
-        // Pauses of 1, 2, 4, 8 and 10 seconds and a quarter at most, then 10 seconds for ever.
+        // A pause of one second and a quarter at most, then of two seconds for ever.
         let early = node.run(until: seconds(100)).messages.count
         let late = node.run(until: seconds(1_000)).messages.count
-        #expect((9...11).contains(early), "\(early)")
-        #expect((72...90).contains(late), "\(late)")
+        #expect((39...49).contains(early), "\(early)")
+        #expect((360...450).contains(late), "\(late)")
     }
 
     @Test(

@@ -45,7 +45,10 @@ struct SeedContact {
 
     init(_ configuration: MembershipConfiguration) {
         let longest = configuration.maximumReconnectInterval
-        joinBackoff = Backoff(from: configuration.joinRetryInterval, to: longest)
+        // Nobody keeps tombstones for a node that has reached no seed, and a healthy cluster drops them within seconds. So it must
+        // join soon after the network heals, or its writes outlive deletes that were made even after that.
+        let first = configuration.joinRetryInterval
+        joinBackoff = Backoff(from: first, to: min(first * 2, longest))
         reconnectBackoff = Backoff(from: configuration.reconnectInterval, to: longest)
     }
 
