@@ -66,7 +66,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Polls that ask for many keys whether the member holds them.
     package static let sharedPolls = Capabilities(rawValue: 67_108_864)
     /// The reply that a read in a request batch is postponed.
-    package static let postponedReads = Capabilities(rawValue: 134_217_728)
+    package static let postponements = Capabilities(rawValue: 134_217_728)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -74,6 +74,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
-        .visibility, .counterBounds, .forgetting, .sharedPolls, .postponedReads,
+        .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements,
     ]
 }

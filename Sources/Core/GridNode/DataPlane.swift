@@ -51,7 +51,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         self.replica = replica
         self.configuration = configuration
         rpc = PeerRPC(plane: number, local: local, clock: replica.clock, configuration: configuration)
-        let postponement = ReadPostponement(readTimeout: configuration.readTimeout)
+        let postponement = RequestPostponement(readTimeout: configuration.readTimeout)
         router = ReadRouter(replica: replica, postponement: postponement)
         reads = ReadCoordinator(replica: replica, configuration: configuration)
         boundedReads = BoundedReadCoordinator(replica: replica, configuration: configuration)
@@ -279,7 +279,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     /// Of a read the user needs only `part`. Peers that are asked for it hear of its `trace`. A caller that gives `name` does so for
     /// all its requests, and never the same for two that are under way.
     package mutating func begin(
-        _ request: CacheRequest, part: ValuePart = .whole, size: ReadSize = .ignored,
+        _ request: CacheRequest, part: ValuePart = .whole, size: RequestSize = .ignored,
         tracedBy trace: TraceContext? = nil, named name: OperationID? = nil, at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> BegunOperation {
@@ -289,7 +289,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             if case .orderedRead(_, let watches) = request { options.watches = watches }
             let key = request.key
             var keyed = KeyRequest(action, replica.fingerprint(of: key.span))
-            keyed.readSize = size
+            keyed.size = size
             return begin(
                 keyed, key: key.span, operand: operand.span, options, named: name, at: now, into: &effects
             ) { (key, operand) }
@@ -380,7 +380,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             rpc.statistics.remoteOperationCount += 1
             return .pending(id)
         }
-        (options.nearFloor, options.mayBePostponed) = (near?.floor, request.readSize.isUnknown)
+        (options.nearFloor, options.mayBePostponed) = (near?.floor, request.size.isUnknown)
         let owned = bytes()
         return begin(
             SingleRequest(

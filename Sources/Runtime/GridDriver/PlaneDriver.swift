@@ -138,7 +138,7 @@ package final class PlaneDriver: @unchecked Sendable {
         let receiver: any AnswerReceiver = source
         driver.run(mayWait: isGathering) { plane, now, effects in
             feed { request, key, operand, ticket in
-                let byteCount = key.count + operand.count + request.readSize.byteCount
+                let byteCount = key.count + operand.count + request.size.byteCount
                 obstacle = gate.obstacle(byteCount: byteCount, at: loop.now)
                 guard obstacle == nil else { return false }
                 let charge = gate.charge(byteCount: byteCount, at: loop.now)
@@ -269,7 +269,7 @@ private final class Call: AnswerReceiver {
     let part: ValuePart
     let trace: TraceContext?
     let isUrgent: Bool
-    private(set) var size = ReadSize.unknown
+    private(set) var size = RequestSize.unknown
     private let plane: PlaneDriver
     private let completion: (CacheAnswer) -> Void
 

@@ -20,7 +20,7 @@ struct OverloadTests {
         for owner in 0..<2 { cluster.plant(String(repeating: "x", count: byteCount), key, at: owner) }
     }
 
-    private func read(_ size: ReadSize, _ level: ReadLevel = .one, at entry: Int = 2) -> BegunOperation {
+    private func read(_ size: RequestSize, _ level: ReadLevel = .one, at entry: Int = 2) -> BegunOperation {
         cluster.wire.run(entry) { $0.begin(.read(key: key, level: level), size: size, at: $1, into: &$2) }
     }
 
@@ -42,9 +42,9 @@ struct OverloadTests {
 
         let first = cluster.answer(to: read(.unknown, level, at: entry), at: entry)
 
-        #expect(first == .failed(.postponed(ReadSize(byteCount: 300_000))))
+        #expect(first == .failed(.postponed(RequestSize(byteCount: 300_000))))
         #expect(sentByteCount < 400)
-        #expect(byteCount(of: read(ReadSize(byteCount: 300_000), level, at: entry), at: entry) == 300_000)
+        #expect(byteCount(of: read(RequestSize(byteCount: 300_000), level, at: entry), at: entry) == 300_000)
         #expect(byteCount(of: read(.ignored, level, at: entry), at: entry) == 300_000)
         #expect(cluster.leftovers == [0, 0, 0])
     }
@@ -70,8 +70,8 @@ struct OverloadTests {
 
         let first = cluster.answer(to: read(.unknown), at: 2)
 
-        #expect(first == .failed(.postponed(ReadSize(byteCount: 10))))
-        #expect(byteCount(of: read(ReadSize(byteCount: 10))) == 10)
+        #expect(first == .failed(.postponed(RequestSize(byteCount: 10))))
+        #expect(byteCount(of: read(RequestSize(byteCount: 10))) == 10)
     }
 
     @Test(

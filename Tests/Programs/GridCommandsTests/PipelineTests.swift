@@ -39,14 +39,14 @@ struct PipelineTests {
     @Test("A postponed read is offered again with its size, and its reply keeps its place")
     func postponed() {
         harness.pipeline(["GET a", "SET a 1"])
-        let size = ReadSize(byteCount: 300_000)
+        let size = RequestSize(byteCount: 300_000)
         harness.failures = [("a", .postponed(size))]
         harness.answerDispatched(at: 0)
         harness.failures = []
-        var offered: [ReadSize] = []
+        var offered: [RequestSize] = []
 
         harness.session.offerRequests { request, _, _, _ in
-            offered.append(request.readSize)
+            offered.append(request.size)
             return false
         }
         harness.session.isThrottled = false

@@ -53,7 +53,7 @@ struct RequestBatch: Sendable {
         case decided = 4
         /// No reply, but the marks of the lineage, before the first old entry.
         case marks = 5
-        /// The length of the value; see ``ReadPostponement``.
+        /// The length of the value; see ``RequestPostponement``.
         case postponed = 6
     }
 
@@ -167,7 +167,7 @@ struct RequestBatch: Sendable {
             operand: [UInt8](copying: fields.span.extracting(item.operand)), beganAt: start,
             options: SingleRequest.Options(
                 nearFloor: floors.first { $0.item == index }?.floor, wantsNews: item.task.wantsNews,
-                mayBePostponed: item.request.readSize.isUnknown))
+                mayBePostponed: item.request.size.isUnknown))
     }
 }
 

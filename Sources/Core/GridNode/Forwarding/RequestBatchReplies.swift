@@ -60,7 +60,7 @@ struct RequestBatchReplies {
             return .declined
         case (.postponed, .read):
             let byteCount = try reader.readCount(of: "value", maximum: Int(UInt32.max))
-            return item.request.readSize.isUnknown ? .postponed(byteCount: byteCount) : .declined
+            return item.request.size.isUnknown ? .postponed(byteCount: byteCount) : .declined
         case (.nothing, .read):
             if item.ticket != 0 { adoption.replica.hotCache.keep(.missing, forKey: key, item.ticket) }
             return isWanted ? .told(.missing) : .unfinished(.read(nil, marks: []))

@@ -22,7 +22,7 @@ struct RequestBatchServer: ~Copyable {
     private static let maximumByteCount = 704 << 10
 
     private let executor: Executor
-    private let postponement: ReadPostponement
+    private let postponement: RequestPostponement
     private var replies = WireWriter()
     /// The requests that depend on a poll, each named by the offset in the replies where its own belongs.
     private var polled = RequestBatch()
@@ -34,7 +34,7 @@ struct RequestBatchServer: ~Copyable {
 
     private var replica: Replica { executor.replica }
 
-    init(replica: Replica, postponement: ReadPostponement) {
+    init(replica: Replica, postponement: RequestPostponement) {
         executor = Executor(replica)
         self.postponement = postponement
     }
@@ -219,9 +219,9 @@ struct RequestBatchServer: ~Copyable {
         var withheldByteCount = 0
         let result = executor.read(key, fingerprint, from: source, part: part, at: wall) {
             metadata, stored, wholeByteCount in
-            if _slowPath(stored.count > (isLate ? 0 : ReadPostponement.smallByteCount)),
+            if _slowPath(stored.count > (isLate ? 0 : RequestPostponement.smallByteCount)),
                 isLate || start + stored.count > Self.maximumByteCount
-                    || ReadPostponement.isTooLarge(byteCount: stored.count, on: link, of: rpc.links)
+                    || RequestPostponement.isTooLarge(byteCount: stored.count, on: link, of: rpc.links)
             {
                 return withheldByteCount = stored.count
             }
@@ -250,7 +250,7 @@ struct RequestBatchServer: ~Copyable {
     /// Returns `false`, having written no reply, for a member of an older release.
     @inline(never)
     private mutating func postpone(byteCount: Int, on link: LinkID, of links: borrowing LinkTable) -> Bool {
-        guard links.capabilities(of: link).contains(.postponedReads) else { return false }
+        guard links.capabilities(of: link).contains(.postponements) else { return false }
         replies.write(RequestBatch.Reply.postponed.rawValue)
         replies.writeCount(byteCount)
         return true

@@ -125,9 +125,9 @@ struct RequestBatcher: ~Copyable {
         else { return false }
         switch request.action {
         case .read(.owners(let level), _):
-            guard case .one = level, !request.readSize.isKnown else { return false }
+            guard case .one = level, !request.size.isKnown else { return false }
             return !replica.owns(request.fingerprint.slot)
-        case .read where request.readSize.isKnown:
+        case .read where request.size.isKnown:
             return false
         case .read(.primary, _):
             return isNear || !replica.recentWrites.hasUnordered(at: wall) || !mayOvertake(readOf: key)

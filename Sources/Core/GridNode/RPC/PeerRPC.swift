@@ -124,7 +124,7 @@ struct PeerRPC: ~Copyable {
 
     /// Has the caller of a read begin it again, with room for a value of that length.
     mutating func postpone(_ operation: OperationID, byteCount: Int) {
-        let answer = CacheAnswer.failed(.postponed(ReadSize(byteCount: byteCount)))
+        let answer = CacheAnswer.failed(.postponed(RequestSize(byteCount: byteCount)))
         effects.completed.append(CompletedOperation(operation: operation, answer: answer))
     }
 

@@ -29,7 +29,7 @@ struct ReadCoordinator: ~Copyable {
         var isInspection = false
         /// Whether the owner is to tell when the key changes.
         var wantsNews = false
-        /// Whether the caller would begin it again; see ``ReadPostponement``.
+        /// Whether the caller would begin it again; see ``RequestPostponement``.
         var mayBePostponed = false
         var trace: TraceContext?
     }

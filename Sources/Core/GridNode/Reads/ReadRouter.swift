@@ -19,7 +19,7 @@ struct ReadRouter {
     }
 
     let replica: Replica
-    let postponement: ReadPostponement
+    let postponement: RequestPostponement
 
     /// Says how a read of a user is answered; nothing older than `floor` will do.
     func route(
@@ -84,7 +84,7 @@ struct ReadRouter {
         // The answer is stamped after that: whoever writes because of what it holds must not do so with an earlier stamp.
         let held = PartialAnswer(part, ofKey: key, in: slot, at: replica, countsAsRead: true, at: now.wall) {
             mayBePostponed && $0 > 0
-                && (isLate || ReadPostponement.isTooLarge(byteCount: $0, on: message.link, of: rpc.links))
+                && (isLate || RequestPostponement.isTooLarge(byteCount: $0, on: message.link, of: rpc.links))
         }
         if let byteCount = held.withheldByteCount {
             return rpc.reply(

@@ -19,7 +19,7 @@ struct SingleRequest {
         var wantsNews = false
         /// Whether the ``ChangeWatch`` has to hear of the next change of the key.
         var isWatched = false
-        /// See ``ReadPostponement``.
+        /// See ``RequestPostponement``.
         var mayBePostponed = false
 
         /// A batch asks for news only of a key that has a reservation in the near cache.

@@ -14,7 +14,7 @@ package struct KeyRequest: Sendable {
 
     package var action: Action
     package let fingerprint: KeyFingerprint
-    package var readSize = ReadSize.ignored
+    package var size = RequestSize.ignored
 
     package init(_ action: Action, _ fingerprint: KeyFingerprint) {
         self.action = action

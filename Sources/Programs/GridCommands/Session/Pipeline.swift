@@ -157,7 +157,7 @@ struct Pipeline: Sendable {
         if isUpdate { openUpdateCount += 1 }
         if isBlocked { blockedCount += 1 }
         var request = request
-        request.readSize = .unknown
+        request.size = .unknown
         let step = Step(
             request: request, isUpdate: isUpdate, state: isBlocked ? .blocked : .ready,
             key: keep(key, spelling: spelling), operand: keep(operand, spelling: spelling))
@@ -277,7 +277,7 @@ struct Pipeline: Sendable {
 
     private mutating func isToBeRepeated(_ index: Int, _ answer: CacheAnswer, _ byteCount: Int) -> Bool {
         if case .failed(.postponed(let size)) = answer {
-            steps[index].request.readSize = size
+            steps[index].request.size = size
             valueByteCount = max(size.byteCount, valueByteCount)
             return true
         }

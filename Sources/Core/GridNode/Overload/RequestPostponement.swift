@@ -3,11 +3,11 @@ import GridLink
 import GridReplication
 import GridVersioning
 
-/// The one rule for which reads of a peer get no value at their first attempt; see ``GridReplication/ReadSize``.
+/// The one rule for which reads of a peer get no value at their first attempt; see ``GridReplication/RequestSize``.
 ///
 /// The reply costs a few bytes, and a peer that still waits begins the read again. Silence would be cheaper for a late read, but
 /// then a wrong clock could fail every read.
-struct ReadPostponement {
+struct RequestPostponement {
     /// A value up to this length is sent unless its read is late.
     static let smallByteCount = 4 << 10
     /// A longer value is never sent at the first attempt.

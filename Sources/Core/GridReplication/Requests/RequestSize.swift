@@ -2,12 +2,12 @@
 ///
 /// Back-pressure needs that length before the value travels. So the first attempt of a read may end as
 /// ``OperationFailure/postponed(_:)``, which tells it.
-package struct ReadSize: Hashable, Sendable {
+package struct RequestSize: Hashable, Sendable {
     private let rawValue: UInt32
 
     /// The caller would not begin the read again, so it must not be postponed.
-    package static var ignored: ReadSize { ReadSize(rawValue: 0) }
-    package static var unknown: ReadSize { ReadSize(rawValue: 1) }
+    package static var ignored: RequestSize { RequestSize(rawValue: 0) }
+    package static var unknown: RequestSize { RequestSize(rawValue: 1) }
 
     /// The size of a read that was postponed; that happens only once.
     package init(byteCount: Int) { rawValue = UInt32(clamping: max(byteCount, 2)) }
