@@ -1,3 +1,4 @@
+private import GridCollections
 private import GridDeterminism
 
 /// Decides which clients of a loop are read from while the node's ``BufferBudget`` is exhausted.
@@ -80,7 +81,7 @@ package final class ReadTurns {
 
     private let loop: EventLoop
     private let budget: BufferBudget
-    private var queue: ArraySlice<Claim> = []
+    private var queue = Queue<Claim>()
     /// Those that have a turn and are not slow.
     private var sending: [Claim] = []
     private var workingByteCount = 0
@@ -151,8 +152,6 @@ package final class ReadTurns {
             count(usage, for: claim)
             claim.onTurn?()
         }
-        // A slice keeps what it has dropped.
-        if queue.startIndex > queue.count { queue = Array(queue)[...] }
         sending.removeAll { $0.readByteLimit == nil }
         isServingDue = false
         guard timer == nil, !sending.isEmpty else { return }

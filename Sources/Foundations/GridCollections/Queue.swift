@@ -1,0 +1,17 @@
+/// Elements that leave in the order in which they came, each in amortized constant time.
+package struct Queue<Element> {
+    package private(set) var elements: ArraySlice<Element> = []
+
+    package init() {}
+
+    package var isEmpty: Bool { elements.isEmpty }
+
+    package mutating func append(_ element: Element) { elements.append(element) }
+
+    package mutating func popFirst() -> Element? {
+        let first = elements.popFirst()
+        // A slice keeps what it has dropped.
+        if elements.startIndex > elements.count { elements = Array(elements)[...] }
+        return first
+    }
+}
