@@ -52,6 +52,8 @@ package struct CommandSession: ~Copyable {
     private var followUp: CommandOutcome?
     var heldPushes = HeldPushes()
 
+    package var slice = TimeSlice()
+
     /// The outboxes that have something to send since they were looked at last.
     package var wokenOutboxes: [Outbox] = []
 
@@ -179,11 +181,15 @@ package struct CommandSession: ~Copyable {
                 phase = .closing
                 continue
             }
-            if let replica, !parser.isDrained, takeShortRequests(by: replica, at: now) { continue }
+            if !parser.isDrained {
+                guard slice.hasTime(afterCommands: commandCount, since: now) else { return .needsInput }
+                if let replica, takeShortRequests(by: replica, at: now) { continue }
+            }
             do throws(RESPProtocolError) {
                 guard try parser.nextRequest() else {
                     if parser.isDrained, pipeline.isEmpty { directByteCount = plainByteCount }
                     pipeline.endBurst()
+                    slice.rest()
                     return .needsInput
                 }
             } catch {

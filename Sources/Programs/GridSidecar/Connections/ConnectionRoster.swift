@@ -19,6 +19,7 @@ final class ConnectionRoster: @unchecked Sendable {
     let traffic: LoopTraffic
     let budget: BufferBudget
     let turns: ReadTurns
+    let yielded: YieldedConnections
     /// How much room each of the three buffers of a connection may keep for its next request.
     private(set) var keptByteCount = 0
     /// Whether the budget has been exhausted since the heap was last trimmed.
@@ -37,6 +38,7 @@ final class ConnectionRoster: @unchecked Sendable {
         self.loopCount = loopCount
         self.budget = budget
         turns = ReadTurns(on: loop, within: budget)
+        yielded = YieldedConnections(on: loop)
         self.loop = loop
         self.traffic = traffic
     }

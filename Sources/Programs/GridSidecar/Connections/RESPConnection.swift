@@ -44,6 +44,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     @safe @exclusivity(unchecked) private var isFrugal = false
     /// The bytes of the requests of a command that is in progress alone.
     @safe @exclusivity(unchecked) private var awaitedByteCount = 0
+    @safe @exclusivity(unchecked) private var hasYielded = false
     private var isReadingPaused = false
     private var isClosed = false
     /// There is one while the client keeps keys in its own memory.
@@ -99,6 +100,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         session = CommandSession(
             connection: client, configuration: configuration.session, facilities: administration.facilities,
             tally: roster.tally(of: configuration.session.dialect))
+        session.slice = TimeSlice { [replica] in replica.wall }
         backlog = ClientBacklog(
             of: stream, limitInBytes: configuration.maximumBacklogByteCount, counters: counters,
             onOccurrence: onOccurrence)
@@ -156,6 +158,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
 
     func resumeRequests() {
         session.isThrottled = false
+        if !isClosed { advance() }
+    }
+
+    func resumeAfterYield() {
+        session.slice.renew()
+        hasYielded = false
         if !isClosed { advance() }
     }
 
@@ -270,6 +278,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         if tracking != nil, !session.isWithinCommand { pushInvalidations() }
         isAdvancing = false
         guard !endsAfterReply else { return end() }
+        if session.slice.isOver, !exchange(&hasYielded, with: true) { roster.yielded.append(self) }
         if !session.gathersOutput, !administration.lines.isStirring || !awaitsBlockedClients() {
             deliverOutput()
         }
@@ -471,7 +480,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let isBehind =
             isAwaitingDrain
             ? backlog.exceedsLimit(waitingByteCount: session.bufferedByteCount)
-            : session.isThrottled
+            : session.isThrottled || hasYielded
                 ? session.bufferedByteCount > 0
                 : (session.isAwaitingAnswer || session.isPostponed)
                     && session.bufferedByteCount > inputHighWaterByteCount
@@ -489,7 +498,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let activity: ReadTurns.Usage.Activity =
             isAwaitingDrain
             ? .waiting
-            : session.hasRequestsUnderWay
+            : session.hasRequestsUnderWay || hasYielded
                 ? .working : session.isAwaitingAnswer || session.isPostponed ? .waiting : .needsInput
         let isAdmitted = roster.turns.admits(
             claim,

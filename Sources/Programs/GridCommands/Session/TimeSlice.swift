@@ -1,0 +1,32 @@
+package import GridDeterminism
+
+/// Limits for how long a session carries out the requests that it has received, so that costly ones do not block its thread.
+package struct TimeSlice {
+    private static let lengthInMilliseconds: UInt64 = 2
+
+    /// Whether the session takes no further requests until ``renew()``.
+    package private(set) var isOver = false
+
+    private let clock: (() -> WallTime)?
+    /// When the session was last asked to go on, and how many commands it had taken by then.
+    private var beginning = (time: WallTime?.none, commandCount: UInt64(0))
+
+    /// Without a `clock` it never ends.
+    package init(clock: (() -> WallTime)? = nil) { self.clock = clock }
+
+    package mutating func renew() { (isOver, beginning.time) = (false, nil) }
+
+    /// The first requests of a slice are always taken, and cost no look at the clock.
+    @inline(__always)
+    mutating func hasTime(afterCommands commandCount: UInt64, since now: WallTime) -> Bool {
+        if beginning.time != now {
+            beginning = (now, commandCount)
+        } else if !isOver, commandCount != beginning.commandCount, let clock {
+            isOver = clock().milliseconds > now.milliseconds &+ Self.lengthInMilliseconds
+        }
+        return !isOver
+    }
+
+    /// The session has nothing left to take.
+    mutating func rest() { beginning.time = nil }
+}
