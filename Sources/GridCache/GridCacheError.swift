@@ -84,7 +84,7 @@ public enum GridCacheError: Error, Hashable, Sendable {
         case .outOfMemory: self = .outOfMemory
         case .clockTooFarAhead: self = .clockTooFarAhead
         case .overloaded(let pending, let maximum): self = .overloaded(pending: pending, maximum: maximum)
-        case .postponed: preconditionFailure("a postponed read begins again")
+        case .postponed: preconditionFailure("a postponed request begins again")
         case .notReady: self = .notReady
         case .needsUpgrade(let members): self = .needsUpgrade(members: members.map(\.name))
         case .shuttingDown: self = .shutDown

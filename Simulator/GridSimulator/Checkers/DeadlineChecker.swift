@@ -15,13 +15,16 @@ package struct DeadlineChecker {
     /// Looks at an operation that was answered at `end`, or has not been until then.
     ///
     /// `start`: since when its process has not been disturbed; unless given, an operation is excused that was disturbed at all.
+    /// `timerDelay`: for how long the work of its thread has held up timers.
     package func check(
-        _ operation: OperationRecord, since start: Instant? = nil, at end: Instant
+        _ operation: OperationRecord, since start: Instant? = nil, timerDelay: Duration = .zero,
+        at end: Instant
     ) -> String? {
         guard start != nil || !operation.isExcused else { return nil }
         let limit = operation.kind == .read ? readTimeout : writeTimeout
-        let elapsed = end.elapsed(since: max(operation.begunAt, start ?? .zero))
-        guard elapsed > limit + Self.tolerance else { return nil }
+        let elapsed = end.elapsed(
+            since: min(max(operation.admittedAt ?? operation.begunAt, start ?? .zero), end))
+        guard elapsed > limit + timerDelay + Self.tolerance else { return nil }
         let state = operation.answeredAt == nil ? "is still unanswered after" : "was answered after"
         return "operation \(operation.number) (\(operation.kind) of key-\(operation.key)) \(state) \(elapsed)"
     }

@@ -122,9 +122,14 @@ final class Inspector {
         return context
     }
 
+    private func checkDeadline(of operation: OperationRecord, in world: World) {
+        let finding = deadlines.check(operation, timerDelay: world.timerDelay(for: operation), at: world.now)
+        report(.deadline, finding, in: world)
+    }
+
     /// A client was told the answer.
     func answered(_ operation: OperationRecord, in world: World) {
-        report(.deadline, deadlines.check(operation, at: world.now), in: world)
+        checkDeadline(of: operation, in: world)
         switch operation.answer {
         case .found(let entry):
             checkFound(entry, by: operation, in: world)
@@ -286,9 +291,7 @@ final class Inspector {
         let isAgreed = AgreementChecker().check(views) == nil
         repairs.observe(
             agreedPlacement: isAgreed ? views.first?.placementFingerprint ?? 0 : nil, at: world.now)
-        for number in world.history.pending {
-            report(.deadline, deadlines.check(world.history[number], at: world.now), in: world)
-        }
+        for number in world.history.pending { checkDeadline(of: world.history[number], in: world) }
         let isTogether = isTogether(world)
         for key in stride(from: inspectionCount % 8, to: keyCount, by: 8) {
             let holdings = holdings(of: key, in: world, withContents: false)

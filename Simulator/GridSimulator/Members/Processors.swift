@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridLink
 import GridNode
@@ -9,7 +10,7 @@ final class Processors {
     /// The gate of one data plane.
     private final class Entrance {
         let gate: RequestGate
-        /// When it is served next, if nothing is released before.
+        /// When it is served next.
         var dueAt: Instant?
 
         init(_ gate: RequestGate) { self.gate = gate }
@@ -58,14 +59,15 @@ final class Processors {
     // MARK: Admission
 
     /// Calls `issue` when a client's request may begin, or its process has ended; the client sends nothing else meanwhile.
+    ///
+    /// `issue` adds an operation to the history, unless it begins one again that was `postponed`.
     func admit(
-        _ intention: RequestIntention, at plane: Int, of life: MemberLife, in world: World,
+        _ postponed: Int? = nil, byteCount: Int, at plane: Int, of life: MemberLife, in world: World,
         _ issue: @escaping () -> Void
     ) {
         let gate = entrances[life.member][plane].gate
-        let byteCount = intention.kind == .read ? 0 : intention.valueByteCount
         let begin = { [unowned self, unowned world] in
-            let number = world.history.operations.count
+            let number = postponed ?? world.history.operations.count
             issue()
             spend(messageCount: 1, byteCount: byteCount, on: plane, of: life, in: world)
             guard number < world.history.operations.count, world.history[number].answeredAt == nil else {
@@ -73,14 +75,19 @@ final class Processors {
             }
             charges[number] = (gate, gate.charge(byteCount: byteCount, at: world.now))
         }
-        guard let lane = gate.obstacle(byteCount: byteCount, at: world.now) else { return begin() }
-        gate.wait(in: lane, begin)
+        // A real thread gives its clients only a slice of each iteration.
+        let isBusy = freeAt(plane, of: life, in: world) > world.now || postponed != nil
+        guard isBusy || gate.obstacle(byteCount: byteCount, at: world.now) != nil else { return begin() }
+        gate.wait(in: gate.lane(byteCount: byteCount), begin)
     }
 
     func answered(_ operation: Int, with answer: CacheAnswer, at now: Instant) {
         guard let (gate, charge) = charges.removeValue(forKey: operation) else { return }
-        let hasTimedOut = if case .failed(.timedOut) = answer { true } else { false }
-        gate.release(charge, hasTimedOut: hasTimedOut, at: now)
+        gate.release(charge, with: answer, at: now)
+    }
+
+    private func freeAt(_ plane: Int, of life: MemberLife, in world: World) -> Instant {
+        max(world.members[life.member].threads[Machine.plane(plane).index].freeAt, world.now)
     }
 
     private func serve(_ plane: Int, of life: MemberLife, at time: Instant, in world: World) {
@@ -89,10 +96,14 @@ final class Processors {
                 !world.isDeferred(.step(step), by: world.members[life.member], on: .plane(plane))
             else { return }
             let entrance = entrances[life.member][plane]
-            guard let next = entrance.gate.serve(at: world.now), exchange(&entrance.dueAt, with: next) != next
-            else { return }
-            serve(plane, of: life, at: max(next, world.now + .microseconds(1)), in: world)
+            guard entrance.dueAt == time else { return }
+            entrance.dueAt = nil
+            let next = entrance.gate.serve(at: world.now) { freeAt(plane, of: life, in: world) }
+            if let next { serve(plane, of: life, at: max(next, world.now + .microseconds(1)), in: world) }
         }
+        let entrance = entrances[life.member][plane]
+        guard time < entrance.dueAt ?? .distantFuture else { return }
+        entrance.dueAt = time
         world.queue.schedule(.step(step), at: time)
     }
 }

@@ -27,6 +27,8 @@ package struct OperationRecord: Sendable {
     /// A version that is lower than any that the request may have been given.
     package let versionFloor: HybridTimestamp
     package var answeredAt: Instant?
+    /// When it began again with a new timeout, if it was postponed; the distant future while it waits for that.
+    package var admittedAt: Instant?
     package var answer: CacheAnswer?
     /// The furthest that any clock had come when the answer was given: no stamp given until then is later.
     package var stampCeiling: WallTime?

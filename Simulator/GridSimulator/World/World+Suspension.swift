@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridNode
 
@@ -9,8 +10,8 @@ extension World {
     ) -> Bool {
         if isSuspended(member, with: event()) { return true }
         guard !member.threads.isEmpty, !member.isProceeding else { return false }
-        // As in an event loop, the timers of a busy thread do not wait behind its input.
-        if processors != nil, !member.isSlow(at: now), case .wake = event() { return false }
+        // Requests of clients wait at the gate instead.
+        if processors != nil, case .request = event() { return false }
         return isBusy(member, machine, with: event())
     }
 
@@ -59,15 +60,15 @@ extension World {
 
     /// Whether the thread of a machine is at something else; if so, the event waits for its turn.
     private func isBusy(_ member: SimulatedMember, _ machine: Machine, with event: WorldEvent) -> Bool {
-        let thread = member.threads[machine.index]
-        if thread.waiting.isEmpty, thread.freeAt <= now {
+        let (wasEmpty, freeAt) = (
+            member.threads[machine.index].waiting.isEmpty, member.threads[machine.index].freeAt
+        )
+        if wasEmpty, freeAt <= now {
             occupy(member, machine)
             return false
         }
         member.threads[machine.index].waiting.append(event)
-        if thread.waiting.isEmpty {
-            queue.schedule(.proceed(member: member.index, machine), at: thread.freeAt)
-        }
+        if wasEmpty { queue.schedule(.proceed(member: member.index, machine), at: freeAt) }
         return true
     }
 
@@ -77,15 +78,39 @@ extension World {
             !isSuspended(member, with: .proceed(member: member.index, machine)),
             let event = member.threads[machine.index].waiting.popFirst()
         else { return }
-        occupy(member, machine)
-        member.isProceeding = true
-        handle(event)
-        member.isProceeding = false
+        if !putsOff(event, on: &member.threads[machine.index]) {
+            occupy(member, machine)
+            member.isProceeding = true
+            handle(event)
+            member.isProceeding = false
+        }
         guard machine.index < member.threads.count, !member.threads[machine.index].waiting.isEmpty else {
             return
         }
         queue.schedule(
-            .proceed(member: member.index, machine), at: member.threads[machine.index].freeAt)
+            .proceed(member: member.index, machine), at: max(member.threads[machine.index].freeAt, now))
+    }
+
+    /// As in the real driver, a late timer waits once more, so that answers that have come are not taken for missing.
+    private func putsOff(_ event: WorldEvent, on thread: inout SimulatedThread) -> Bool {
+        guard processors != nil, case .wake(_, _, let time) = event else { return false }
+        thread.longestTimerDelay = max(thread.longestTimerDelay, now.elapsed(since: time))
+        guard !exchange(&thread.hasPutOffTimer, with: false), now > time + .milliseconds(10) else {
+            return false
+        }
+        thread.hasPutOffTimer = true
+        thread.waiting.append(event)
+        return true
+    }
+
+    /// How late the limited capacity of its member may have made the timer of an operation.
+    func timerDelay(for operation: OperationRecord) -> Duration {
+        let (member, index) = (
+            members[operation.member], Machine.plane(operation.client % scenario.planeCount).index
+        )
+        guard processors != nil, index < member.threads.count else { return .zero }
+        let dueAt = min(member.life?.wakes[index] ?? now, now)
+        return max(member.threads[index].longestTimerDelay, now.elapsed(since: dueAt))
     }
 
     /// The thread of a machine turns to an event, which takes a slow process its time.

@@ -28,7 +28,7 @@ extension World {
     /// Lets the clients that wait for a process go on elsewhere, because it has ended.
     func releaseClients(of member: SimulatedMember) {
         guard scenario.workload.failsOver else { return }
-        for event in member.deferred + member.threads.flatMap(\.waiting) {
+        for event in member.deferred + member.threads.flatMap(\.waiting.elements) {
             if case .request = event { queue.schedule(event, at: now) }
         }
     }
@@ -41,7 +41,8 @@ extension World {
         guard let processors, let life = member.life else {
             return issueNext(intention, of: client, at: member)
         }
-        processors.admit(intention, at: client.number % scenario.planeCount, of: life, in: self) {
+        let byteCount = intention.kind == .read ? 0 : intention.valueByteCount
+        processors.admit(byteCount: byteCount, at: client.number % scenario.planeCount, of: life, in: self) {
             [unowned self] in
             issueNext(intention, of: client, at: member)
         }
@@ -98,15 +99,33 @@ extension World {
 
     static func keyBytes(_ key: Int) -> [UInt8] { Array("key-\(key)".utf8) }
 
-    private func begin(_ request: CacheRequest, as operation: Int, by life: MemberLife, plane number: Int) {
+    private func begin(
+        _ request: CacheRequest, as operation: Int, size: RequestSize? = nil, by life: MemberLife,
+        plane number: Int
+    ) {
         var answer: CacheAnswer?
+        let size = size ?? (processors == nil ? .ignored : .unknown)
         drivePlane(number, of: life) { plane, moment, effects in
-            switch plane.begin(request, at: moment, into: &effects) {
+            switch plane.begin(request, size: size, at: moment, into: &effects) {
             case .answered(let immediate): answer = immediate
             case .pending(let id): life.planes[number].operations[id.rawValue] = operation
             }
         }
         if let answer { finish(operation, with: answer) }
+    }
+
+    private func beginAgain(_ operation: Int, size: RequestSize) {
+        let record = history[operation]
+        guard let processors, let life = members[record.member].life else { return }
+        let (plane, byteCount) = (
+            record.client % life.planes.count, record.request.byteCount + size.byteCount
+        )
+        history[operation].admittedAt = .distantFuture
+        processors.admit(operation, byteCount: byteCount, at: plane, of: life, in: self) { [unowned self] in
+            guard !life.isOver else { return }
+            history[operation].admittedAt = now
+            begin(record.request, as: operation, size: size, by: life, plane: plane)
+        }
     }
 
     /// What a thread of the process does without any data plane: read and write what this node owns; `nil` when it
@@ -127,6 +146,7 @@ extension World {
             note("operation \(operation): \(answer.account)", .key, by: history[operation].member)
         }
         processors?.answered(operation, with: answer, at: now)
+        if case .failed(.postponed(let size)) = answer { return beginAgain(operation, size: size) }
         history[operation].answeredAt = now
         history[operation].answer = answer
         history.removePending(operation)

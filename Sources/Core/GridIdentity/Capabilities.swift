@@ -65,7 +65,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let forgetting = Capabilities(rawValue: 33_554_432)
     /// Polls that ask for many keys whether the member holds them.
     package static let sharedPolls = Capabilities(rawValue: 67_108_864)
-    /// The reply that a read in a request batch is postponed.
+    /// The reply that a request in a batch is postponed.
     package static let postponements = Capabilities(rawValue: 134_217_728)
 
     /// What this code understands.

@@ -12,7 +12,7 @@ package import GridWire
 ///
 /// A node has one data plane per loop, numbered from 0; each has connections of its own to the peers, and all share
 /// one ``Replica``. The outbox of a peer is flushed by the plane whose number is the outbox's number modulo the
-/// number of planes. A plane performs no input or output and reads no clock:
+/// number of planes. A plane performs no input or output and is told the time:
 ///
 ///     let begun = plane.begin(request, at: now, into: &effects)
 ///     perform(effects)
@@ -45,19 +45,21 @@ package struct DataPlane: ~Copyable, LinkOwner {
     /// Names the next operation or survey of a user.
     private var nextNumber: UInt64 = 0
 
+    /// `clock` tells the time within a long event; it may lag by a few milliseconds. Without one, work takes no time.
     package init(
-        number: Int = 0, local: LinkIdentity, replica: Replica, configuration: DataPlaneConfiguration
+        number: Int = 0, local: LinkIdentity, replica: Replica, configuration: DataPlaneConfiguration,
+        clock: @escaping () -> Instant = { .zero }
     ) {
         self.replica = replica
         self.configuration = configuration
         rpc = PeerRPC(plane: number, local: local, clock: replica.clock, configuration: configuration)
-        let postponement = RequestPostponement(readTimeout: configuration.readTimeout)
+        let postponement = RequestPostponement(configuration)
         router = ReadRouter(replica: replica, postponement: postponement)
         reads = ReadCoordinator(replica: replica, configuration: configuration)
         boundedReads = BoundedReadCoordinator(replica: replica, configuration: configuration)
         writes = WriteCoordinator(replica: replica, plane: number, configuration: configuration)
         batcher = RequestBatcher(replica: replica, configuration: configuration)
-        batchServer = RequestBatchServer(replica: replica, postponement: postponement)
+        batchServer = RequestBatchServer(replica: replica, postponement: postponement, clock: clock)
         polls = SharedPolls(replica: replica, configuration: configuration)
         fences = FlushCoordinator(replica: replica, configuration: configuration)
         invalidations = InvalidationCoordinator(replica: replica, configuration: configuration)

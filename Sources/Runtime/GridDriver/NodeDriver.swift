@@ -121,7 +121,7 @@ package final class NodeDriver: Sendable {
             plane.loop.submit {
                 let machine = DataPlane(
                     number: number, local: configuration.node.identity, replica: replica,
-                    configuration: configuration.node.dataPlane)
+                    configuration: configuration.node.dataPlane, clock: { SystemClock().coarseMonotonic })
                 let timeout = configuration.node.dataPlane.link.connectTimeout
                 let transport = control.makeTransport(on: plane.loop, connectTimeout: timeout)
                 plane.start(

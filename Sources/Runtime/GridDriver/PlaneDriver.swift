@@ -116,13 +116,14 @@ package final class PlaneDriver: @unchecked Sendable {
     }
 
     private func serveGate() {
-        guard let next = gate.serve(at: loop.now) else { return gateTimer?.disarm() ?? () }
+        let next = gate.serve(at: loop.now) { SystemClock().coarseMonotonic }
+        guard let next else { return gateTimer?.disarm() ?? () }
         gateTimer?.arm(at: next)
     }
 
     /// Carries out the requests that `feed` hands over; `source` gets no answer before `feed` has returned.
     ///
-    /// `feed` stops at the first refusal; ``RequestSource/resumeRequests()`` follows then. `source` has to offer a postponed read
+    /// `feed` stops at the first refusal; ``RequestSource/resumeRequests()`` follows then. `source` has to offer a postponed request
     /// again.
     package func perform(for source: any RequestSource, _ feed: (RequestOffer) -> Void) {
         guard let driver else {
@@ -247,10 +248,7 @@ package final class PlaneDriver: @unchecked Sendable {
 
     private func complete(_ operation: OperationID, with answer: consuming CacheAnswer) {
         guard let waiter = waiting.remove(.init(rawValue: operation.rawValue)) else { return }
-        if let charge = waiter.charge {
-            let hasTimedOut = if case .failed(.timedOut) = answer { true } else { false }
-            gate.release(charge, hasTimedOut: hasTimedOut, at: loop.now)
-        }
+        if let charge = waiter.charge { gate.release(charge, with: answer, at: loop.now) }
         waiter.receiver.receive(answer, for: waiter.ticket)
     }
 }

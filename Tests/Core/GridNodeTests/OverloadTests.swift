@@ -63,6 +63,24 @@ struct OverloadTests {
         #expect((1..<200).contains(sentByteCount))
     }
 
+    @Test("A change that arrives late is postponed instead of made, and is made once at its second attempt")
+    func lateChange() {
+        func increment(_ size: RequestSize) -> BegunOperation {
+            cluster.wire.run(2) { $0.begin(incrementing(key), size: size, at: $1, into: &$2) }
+        }
+        cluster.plant("1", key, at: 0)
+        // A stall would have the batch handed over.
+        cluster.wire.stations[2].clockLag = .milliseconds(300)
+        cluster.wire.advance(by: .seconds(1))
+
+        let first = cluster.answer(to: increment(.unknown), at: 2)
+        let second = cluster.answer(to: increment(RequestSize(byteCount: 0)), at: 2)
+
+        #expect(first == .failed(.postponed(RequestSize(byteCount: 0))))
+        #expect(second == applied)
+        #expect(cluster.text(cluster.answer(to: read(.ignored), at: 2)) == "2")
+    }
+
     @Test("A read that only seems late by a wrong clock is answered at its second attempt")
     func wrongClock() {
         plant(byteCount: 10)

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridNode
+import GridReplication
 import Testing
 
 @Suite("Turns at the request gate")
@@ -25,9 +26,20 @@ struct RequestGateTests {
         for _ in 0..<2 { gate.wait(in: lane) { order += "-" } }
         for _ in 0..<70 { gate.wait(in: lane, isUrgent: true) { order += "u" } }
 
-        gate.release(charge, hasTimedOut: false, at: now)
+        gate.release(charge, with: .missing, at: now)
 
-        #expect(gate.serve(at: now) == nil)
+        #expect(gate.serve(at: now, clock: { now }) == nil)
         #expect(order.split(separator: "-", omittingEmptySubsequences: false).map(\.count) == [64, 6, 0])
+    }
+
+    @Test("Costly turns leave the thread time for others")
+    func time() {
+        var clock = now
+        for _ in 0..<100 { gate.wait(in: gate.lane(byteCount: 1)) { clock = clock + .milliseconds(1) } }
+
+        let next = gate.serve(at: now) { clock }
+
+        #expect(next == now)
+        #expect(clock == now + .milliseconds(8))
     }
 }

@@ -5,23 +5,32 @@ import Testing
 
 /// A peer that answers so many requests in a millisecond, behind a window that always has more to send.
 private struct Flood {
-    var window = RequestWindow(limit: 128, within: 32...4_096, timeout: .milliseconds(500))
+    var window = RequestWindow(limit: 32, within: 4...4_096, timeout: .milliseconds(500))
     var now = Instant(nanoseconds: 1_000_000_000)
     var pending: [Instant] = []
     var longest = Duration.zero
     var answeredCount = 0
 
+    /// Of so many requests one is for that peer; another one answers the rest within a millisecond.
+    var share = 1
+    var sentCount = 0
+
     mutating func run(milliseconds: Int, capacity: Int, roundTrip: Duration = .zero) {
         (longest, answeredCount) = (.zero, 0)
         for _ in 0..<milliseconds {
-            while window.hasRoom(at: now) {
+            var (otherCount, room) = (0, share > 1 ? share * capacity * 4 : 4_096)
+            while room > 0, window.hasRoom(at: now) {
                 window.begin(cost: 1)
-                pending.append(now)
+                (sentCount, room) = (sentCount + 1, room - 1)
+                if sentCount % share == 0 { pending.append(now) } else { otherCount += 1 }
+            }
+            for _ in 0..<otherCount {
+                window.end(cost: 1, beganAt: now, .answered, at: now + .milliseconds(1))
             }
             now = now + .milliseconds(1)
             let due = pending.prefix(capacity).filter { $0 + roundTrip <= now }
             for beganAt in due {
-                window.end(cost: 1, beganAt: beganAt, hasTimedOut: false, at: now)
+                window.end(cost: 1, beganAt: beganAt, .answered, at: now)
                 longest = max(longest, now.elapsed(since: beganAt))
             }
             pending.removeFirst(due.count)
@@ -42,6 +51,25 @@ struct RequestWindowTests {
         #expect(flood.longest < .milliseconds(400))
     }
 
+    @Test("Prompt answers of others do not open the window for a busy peer", arguments: [3, 10])
+    func oneBusyPeer(share: Int) {
+        var flood = Flood(share: share)
+
+        flood.run(milliseconds: 3_000, capacity: 1)
+
+        #expect(flood.answeredCount > 2_950)
+        #expect(flood.longest < .milliseconds(400))
+    }
+
+    @Test("The window opens again when a smaller one does not make the answers faster")
+    func slowNetwork() {
+        var flood = Flood()
+
+        flood.run(milliseconds: 6_000, capacity: 30, roundTrip: .milliseconds(250))
+
+        #expect(flood.window.limit > 1_000)
+    }
+
     @Test("The window shrinks when the peer slows down")
     func slowdown() {
         var flood = Flood()
@@ -57,7 +85,7 @@ struct RequestWindowTests {
     func distance() {
         var flood = Flood()
 
-        flood.run(milliseconds: 2_000, capacity: 30, roundTrip: .milliseconds(100))
+        flood.run(milliseconds: 2_600, capacity: 30, roundTrip: .milliseconds(100))
 
         #expect(flood.window.limit == 4_096)
     }
@@ -68,6 +96,6 @@ struct RequestWindowTests {
 
         flood.run(milliseconds: 450, capacity: 0)
 
-        #expect(flood.pending.count == 256)
+        #expect(flood.pending.count == 64)
     }
 }

@@ -49,6 +49,8 @@ CASES = {
         bitmaps.bloom_filter,
         overload.many_large_writers,
         overload.many_small_writers,
+        overload.many_costly_writers,
+        overload.costly_scripts,
         overload.many_large_transactions,
         overload.many_large_uploads,
         overload.many_large_readers,

@@ -53,6 +53,18 @@ def many_small_writers(stage: Stage) -> None:
     _write(stage, 500, lambda one: [("SET", f"{one}:{key}", page) for key in range(200)])
 
 
+def many_costly_writers(stage: Stage) -> None:
+    """The same for 20 clients whose short requests each make a value of 500 KB."""
+    offset = stage.vary(500_000)
+    _write(stage, 20, lambda one: [("SETRANGE", f"{one}:{key}", offset, "x") for key in range(200)])
+
+
+def costly_scripts(stage: Stage) -> None:
+    """The same for scripts that take milliseconds each and move few bytes."""
+    script = f"for i = 1, {stage.vary(300_000)} do end return redis.call('INCR', KEYS[1])"
+    _write(stage, 40, lambda one: [("EVAL", script, 1, f"{one}:{key}") for key in range(100)])
+
+
 def many_large_transactions(stage: Stage) -> None:
     """The same for transactions that fill a hash."""
     page = stage.dice.randbytes(stage.vary(250_000))

@@ -53,7 +53,7 @@ struct RequestBatch: Sendable {
         case decided = 4
         /// No reply, but the marks of the lineage, before the first old entry.
         case marks = 5
-        /// The length of the value; see ``RequestPostponement``.
+        /// Nothing was done. The likely length of the reply follows; see ``RequestPostponement``.
         case postponed = 6
     }
 

@@ -13,7 +13,7 @@ struct RequestBatchReplies {
         case told(CacheAnswer)
         /// Nothing was done, or the reply is of no use.
         case declined
-        /// Nothing was done, and the read has to be admitted by this length.
+        /// Nothing was done, and the request has to be admitted by this length.
         case postponed(byteCount: Int)
         /// The ``WriteCoordinator`` has to finish it: it has taken the request over, or has to fetch the new entry.
         case unfinished(OrderAnswer, isMerged: Bool = false)
@@ -58,7 +58,7 @@ struct RequestBatchReplies {
         switch (tag, item.request.action) {
         case (.declined, _):
             return .declined
-        case (.postponed, .read):
+        case (.postponed, _):
             let byteCount = try reader.readCount(of: "value", maximum: Int(UInt32.max))
             return item.request.size.isUnknown ? .postponed(byteCount: byteCount) : .declined
         case (.nothing, .read):
@@ -108,7 +108,7 @@ struct RequestBatchReplies {
                     answer, ofKey: key, isMerged: isOwner, wakesWaiters: !item.request.action.isLeasing)
             }
             return .told(answer)
-        case (.nothing, _), (.held, _), (.part, _), (.decided, .read), (.marks, _), (.postponed, _):
+        case (.nothing, _), (.held, _), (.part, _), (.decided, .read), (.marks, _):
             break
         }
         throw .invalidValue(field: "batched reply", value: UInt64(tag.rawValue))

@@ -8,8 +8,8 @@ import GridWire
 
 /// Hands the requests of a ``RequestBatch`` to the ``Executor``, and answers them in one message.
 ///
-/// The replies wait while ``SharedPolls`` asks about keys that this node may have evicted. Whatever else cannot be answered at once is
-/// declined, and its sender goes on with a ``SingleRequest``.
+/// The replies wait while ``SharedPolls`` asks about keys that this node may have evicted. What this node has no time or room for is
+/// postponed. Whatever else cannot be answered at once is declined, and its sender goes on with a ``SingleRequest``.
 struct RequestBatchServer: ~Copyable {
     /// A batch whose replies are complete but for those that depend on a poll.
     struct Unfinished: Sendable {
@@ -23,6 +23,7 @@ struct RequestBatchServer: ~Copyable {
 
     private let executor: Executor
     private let postponement: RequestPostponement
+    private let clock: () -> Instant
     private var replies = WireWriter()
     /// The requests that depend on a poll, each named by the offset in the replies where its own belongs.
     private var polled = RequestBatch()
@@ -31,12 +32,14 @@ struct RequestBatchServer: ~Copyable {
     private var marks: [Lineage.Mark] = []
     private var hasToldMarks = false
     private var isLate = false
+    /// The length of the latest reply to a request that was no plain read; the next one is taken to be like it.
+    private var decidedByteCount = 0
 
     private var replica: Replica { executor.replica }
 
-    init(replica: Replica, postponement: RequestPostponement) {
+    init(replica: Replica, postponement: RequestPostponement, clock: @escaping () -> Instant) {
         executor = Executor(replica)
-        self.postponement = postponement
+        (self.postponement, self.clock) = (postponement, clock)
     }
 
     /// Returns whether ``takeUnfinished()`` has to follow.
@@ -54,8 +57,11 @@ struct RequestBatchServer: ~Copyable {
         // A damaged batch may have left some.
         if !polled.items.isEmpty { polled.removeAll() }
         (marks, hasToldMarks) = (replica.kinship.marks, false)
-        isLate = now.wall > deadline.wall && postponement.isLate(message, at: now.wall)
         while count > 0 {
+            // The requests before may have been costly, in this message or in others that came with it.
+            let spent = max(clock(), now.instant).nanoseconds &- now.instant.nanoseconds
+            isLate = postponement.isLate(
+                message, at: WallTime(milliseconds: now.wall.milliseconds &+ spent / 1_000_000))
             let groupCount = min(count, PrefetchGroup.count)
             var ahead = keys
             for index in 0..<groupCount {
@@ -88,6 +94,7 @@ struct RequestBatchServer: ~Copyable {
         recovery: (_ index: Int) -> Authority.Recovery?
     ) {
         _ = replica.clock.stamp(at: now.wall)
+        isLate = postponement.isLate(batch.message, at: now.wall)
         let (keys, fields, earlier) = (polled.keys, polled.fields, batch.replies)
         var (reader, copiedCount) = (WireReader(fields.span), 0)
         replies.removeAll()
@@ -140,6 +147,7 @@ struct RequestBatchServer: ~Copyable {
         var task: RequestBatch.Task = try reader.readTag("batched request")
         var isWelcome = replies.count < Self.maximumByteCount && !key.isEmpty
         var (isAnswered, isNear) = (false, false)
+        let mayBePostponed = isLate || decidedByteCount > RequestPostponement.smallByteCount
         if _slowPath(task == .nearFloor) {
             let floor = try reader.readVersion()
             (task, isNear) = (try reader.readTag("batched request"), true)
@@ -165,7 +173,10 @@ struct RequestBatchServer: ~Copyable {
         case .update, .updateAndCopy:
             let rule = try reader.readUpdateRule()
             let operand = try reader.readOperand(of: rule)
+            if _slowPath(mayBePostponed), postponeDecision(on: link, of: rpc.links) { return }
             guard isWelcome, var authority else { break }
+            let start = replies.count
+            defer { decidedByteCount = replies.count &- start }
             authority.isOrdered = !(isNear && rule.isRead)
             var decision = executor.decision(rule, at: wall)
             do throws(OperationFailure) {
@@ -187,7 +198,10 @@ struct RequestBatchServer: ~Copyable {
                 in: fingerprint.slot, isOperand: rule.stores)
         case .readOnlyScript, .script, .scriptAndCopy:
             let script = try reader.readCountedBytes("script", maximum: Int(UInt32.max))
+            if _slowPath(mayBePostponed), postponeDecision(on: link, of: rpc.links) { return }
             guard isWelcome, let authority else { break }
+            let start = replies.count
+            defer { decidedByteCount = replies.count &- start }
             do throws(OperationFailure) {
                 let outcome = try executor.execute(
                     script: script, isReadOnly: task == .readOnlyScript, forKey: key, in: fingerprint.slot,
@@ -245,6 +259,13 @@ struct RequestBatchServer: ~Copyable {
             hasToldMarks = hadToldMarks
         }
         return replies.count > start
+    }
+
+    /// Postpones a change, a script or an operation on a collection if it is late, or its reply is likely to find no room.
+    @inline(never)
+    private mutating func postponeDecision(on link: LinkID, of links: borrowing LinkTable) -> Bool {
+        (isLate || replies.count >= Self.maximumByteCount || RequestPostponement.isBackedUp(link, of: links))
+            && postpone(byteCount: decidedByteCount, on: link, of: links)
     }
 
     /// Returns `false`, having written no reply, for a member of an older release.

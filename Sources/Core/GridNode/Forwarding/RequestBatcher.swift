@@ -120,15 +120,13 @@ struct RequestBatcher: ~Copyable {
     )
         -> Bool
     {
-        guard configuration.batchesRequests, Replica.isValid(keyByteCount: key.count),
+        guard configuration.batchesRequests, !request.size.isKnown, Replica.isValid(keyByteCount: key.count),
             key.count + operandByteCount <= RequestBatch.maximumByteCount
         else { return false }
         switch request.action {
         case .read(.owners(let level), _):
-            guard case .one = level, !request.size.isKnown else { return false }
+            guard case .one = level else { return false }
             return !replica.owns(request.fingerprint.slot)
-        case .read where request.size.isKnown:
-            return false
         case .read(.primary, _):
             return isNear || !replica.recentWrites.hasUnordered(at: wall) || !mayOvertake(readOf: key)
         case .read(.ordered, _):

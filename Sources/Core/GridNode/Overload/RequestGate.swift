@@ -1,4 +1,6 @@
+private import GridCollections
 package import GridDeterminism
+package import GridReplication
 
 /// Makes the requests of users wait, before their timeouts begin, while a data plane has enough under way.
 ///
@@ -21,7 +23,7 @@ package final class RequestGate {
 
         @safe @exclusivity(unchecked) fileprivate var window: RequestWindow
         /// The ordinary turns, and the urgent ones.
-        fileprivate var queues: [ArraySlice<Turn>] = [[], []]
+        fileprivate var queues: [Queue<Turn>] = [Queue(), Queue()]
         @safe @exclusivity(unchecked) fileprivate var waitingCount = 0
         @safe @exclusivity(unchecked) fileprivate var isInTurn = false
         /// How many urgent turns have come in a row.
@@ -36,22 +38,16 @@ package final class RequestGate {
             urgentCount = isUrgent ? urgentCount + 1 : 0
             guard let turn = queues[index].popFirst() else { return nil }
             waitingCount -= 1
-            // A slice keeps what it has dropped.
-            if queues[index].startIndex > queues[index].count {
-                queues[index] = Array(queues[index])[...]
-            }
             return turn
         }
     }
 
-    /// A request with more bytes is large.
-    private static let smallByteCount = 4 << 10
     /// How many urgent turns, of one request each, come before an ordinary one, which may be a whole pipeline.
     private static let urgentTurnCount = 64
-    /// How many turns are taken before the thread looks after others.
-    private static let maximumTurnCount = 1_024
+    /// For how long turns are taken before the thread looks after others.
+    private static let servingTime = Duration.milliseconds(8)
 
-    /// Called when ``serve(at:)`` has to follow soon, but not from within this call.
+    /// Called when ``serve(at:clock:)`` has to follow soon, but not from within this call.
     package var onDue: (() -> Void)?
 
     private let small: Lane
@@ -61,8 +57,8 @@ package final class RequestGate {
     /// `byteLimit` is what large requests may have under way.
     package init(for configuration: DataPlaneConfiguration, byteLimit: Int) {
         let timeout = min(configuration.readTimeout, configuration.writeTimeout)
-        small = Lane(RequestWindow(limit: 128, within: 32...4_096, timeout: timeout))
-        large = Lane(RequestWindow(limit: byteLimit, within: byteLimit / 8...byteLimit, timeout: timeout))
+        small = Lane(RequestWindow(limit: 32, within: 4...4_096, timeout: timeout))
+        large = Lane(RequestWindow(limit: 64 << 10, within: (8 << 10)...byteLimit, timeout: timeout))
     }
 
     /// What large requests may have under way at each of so many planes.
@@ -72,23 +68,31 @@ package final class RequestGate {
         max(memoryLimitInBytes / 64 / planeCount, 1 << 20)
     }
 
+    package func lane(byteCount: Int) -> Lane { byteCount > RequestSize.smallByteCount ? large : small }
+
     /// Where a request that moves so many bytes has to wait; `nil` when it may begin.
     package func obstacle(byteCount: Int, at now: Instant) -> Lane? {
-        let lane = byteCount > Self.smallByteCount ? large : small
+        let lane = lane(byteCount: byteCount)
         return (lane.waitingCount == 0 || lane.isInTurn) && lane.window.hasRoom(at: now) ? nil : lane
     }
 
     /// Counts a request that begins.
     package func charge(byteCount: Int, at now: Instant) -> Charge {
-        let cost = byteCount > Self.smallByteCount ? byteCount : 1
+        let cost = byteCount > RequestSize.smallByteCount ? byteCount : 1
         (cost == 1 ? small : large).window.begin(cost: cost)
         return Charge(cost: cost, beganAt: now)
     }
 
     /// The request has been answered.
-    package func release(_ charge: Charge, hasTimedOut: Bool, at now: Instant) {
+    package func release(_ charge: Charge, with answer: borrowing CacheAnswer, at now: Instant) {
+        let outcome: RequestWindow.Outcome =
+            switch answer {
+            case .failed(.timedOut): .timedOut
+            case .failed(.postponed): .postponed
+            default: .answered
+            }
         let lane = charge.cost == 1 ? small : large
-        lane.window.end(cost: charge.cost, beganAt: charge.beganAt, hasTimedOut: hasTimedOut, at: now)
+        lane.window.end(cost: charge.cost, beganAt: charge.beganAt, outcome, at: now)
         if lane.waitingCount > 0 { serveSoon() }
     }
 
@@ -99,14 +103,16 @@ package final class RequestGate {
         if lane.waitingCount == 1 { serveSoon() }
     }
 
-    /// Gives turns while there is room; returns when it has to be called again if nothing is released before.
-    package func serve(at now: Instant) -> Instant? {
-        for lane in [small, large] {
-            var turnCount = 0
+    /// Gives turns while there is room and time; returns when it has to be called again if nothing is released before.
+    ///
+    /// `clock` tells how far the work of the turns has brought the thread.
+    package func serve(at now: Instant, clock: () -> Instant) -> Instant? {
+        for lane in [small, large] where lane.waitingCount > 0 {
+            let end = clock() + Self.servingTime
             lane.isInTurn = true
-            while lane.waitingCount > 0, turnCount < Self.maximumTurnCount, lane.window.hasRoom(at: now) {
+            while lane.waitingCount > 0, lane.window.hasRoom(at: now) {
                 lane.nextTurn()?.take()
-                turnCount += 1
+                if clock() >= end { break }
             }
             lane.isInTurn = false
         }

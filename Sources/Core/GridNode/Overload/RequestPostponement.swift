@@ -3,28 +3,37 @@ import GridLink
 import GridReplication
 import GridVersioning
 
-/// The one rule for which reads of a peer get no value at their first attempt; see ``GridReplication/RequestSize``.
+/// The one rule for which requests of a peer are not carried out at their first attempt; see ``GridReplication/RequestSize``.
 ///
-/// The reply costs a few bytes, and a peer that still waits begins the read again. Silence would be cheaper for a late read, but
-/// then a wrong clock could fail every read.
+/// The reply costs a few bytes, and the peer begins the request again with a new timeout. Silence would be cheaper for a late request,
+/// but then a wrong clock could fail every one.
 struct RequestPostponement {
-    /// A value up to this length is sent unless its read is late.
-    static let smallByteCount = 4 << 10
+    /// A value up to this length is sent unless its request is late.
+    static let smallByteCount = RequestSize.smallByteCount
     /// A longer value is never sent at the first attempt.
     private static let largeByteCount = 256 << 10
     /// From so many unsent bytes on a connection only small values are sent on it.
     private static let backlogByteCount = 1 << 20
 
-    let readTimeout: Duration
+    /// The other half of the timeout is left for the reply.
+    private let maximumAgeInMilliseconds: UInt64
 
-    /// Whether the sender has probably given up the reads of a message, which then get no value, however small.
+    init(_ configuration: DataPlaneConfiguration) {
+        let timeout = min(configuration.readTimeout, configuration.writeTimeout)
+        maximumAgeInMilliseconds = max(timeout.wholeNanoseconds / 2_000_000, 1)
+    }
+
+    /// Whether the requests of a message have waited too long, so that all of them are postponed, however small.
     @inline(__always)
     func isLate(_ message: PeerMessage, at wall: WallTime) -> Bool {
-        wall > message.header.clock.wall + readTimeout
+        wall.milliseconds > message.header.clock.wall.milliseconds &+ maximumAgeInMilliseconds
     }
 
     static func isTooLarge(byteCount: Int, on link: LinkID, of links: borrowing LinkTable) -> Bool {
-        byteCount > largeByteCount
-            || byteCount > smallByteCount && links.byteCountBeforeAnswer(on: link) >= backlogByteCount
+        byteCount > largeByteCount || byteCount > smallByteCount && isBackedUp(link, of: links)
+    }
+
+    static func isBackedUp(_ link: LinkID, of links: borrowing LinkTable) -> Bool {
+        links.byteCountBeforeAnswer(on: link) >= backlogByteCount
     }
 }

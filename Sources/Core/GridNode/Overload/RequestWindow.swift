@@ -1,27 +1,53 @@
 import GridDeterminism
 
-/// How much a data plane may have under way: as much as is answered well within the timeouts.
+/// How much a data plane may have under way: as much as its slowest peer answers well within the timeouts.
 ///
-/// While the limit is reached, it grows with each prompt answer, and halves when an answer is late.
-/// A request that gets no answer stops counting after a while. Its timeout is late only if no other answer has been prompt meanwhile,
-/// so a silent peer does not hold up the requests for the others.
+/// While the limit is reached, it grows as long as all recent answers have been prompt. A late answer halves what is under way.
+/// A request that gets no answer stops counting after a while, and its timeout is late only if no other answer has been prompt
+/// meanwhile. So a silent peer does not hold up the requests for the others.
 ///
-/// Source: Jacobson, "Congestion Avoidance and Control" (SIGCOMM 1988), with delay as the signal.
+/// Source: Jacobson, "Congestion Avoidance and Control" (SIGCOMM 1988), with delay as the signal as in Brakmo and Peterson, "TCP Vegas"
+/// (1995).
 struct RequestWindow {
+    enum Outcome {
+        case answered
+        /// The peer had no time or no room for it.
+        case postponed
+        case timedOut
+    }
+
     /// The requests that began since some time.
     private struct Generation {
         var beganAt = Instant.zero
         var cost = 0
     }
 
+    /// The slowest of the recent answers; all times are in nanoseconds.
+    private struct Delay {
+        let timeout: UInt64
+        private(set) var longest: UInt64 = 0
+        private var expiresAt: UInt64 = 0
+        /// The part that a smaller limit does not remove, such as that of a slow network.
+        var base: UInt64 = 0 { didSet { tenth = (timeout - base) / 10 } }
+        private var tenth: UInt64
+
+        init(timeout: UInt64) { (self.timeout, tenth) = (timeout, timeout / 10) }
+
+        /// Whether a time uses more than so many tenths of what the base leaves of the timeout.
+        func exceeds(_ time: UInt64, tenths: UInt64) -> Bool { time > base &+ tenth &* tenths }
+
+        mutating func note(_ time: UInt64, at now: UInt64) {
+            guard time >= longest || now > expiresAt else { return }
+            (longest, expiresAt) = (time, now &+ time)
+            if time < base { base = time }
+        }
+    }
+
     private(set) var limit: Int
 
     private let bounds: ClosedRange<Int>
-    /// An answer that takes longer is late, and one that takes less than `promptTime` is prompt.
-    private let lateTime: Duration
-    private let promptTime: Duration
-    /// After a prompt answer that takes longer, the limit grows by a quarter as much.
-    private let fastTime: Duration
+    private let reviewInterval: Duration
+    private var delay: Delay
     /// How many quarters the limit has yet to grow by.
     private var remainder = 0
     private var current = Generation()
@@ -38,7 +64,7 @@ struct RequestWindow {
         precondition(bounds.contains(limit), "a limit of \(limit) is outside of \(bounds)")
         self.limit = limit
         self.bounds = bounds
-        (lateTime, promptTime, fastTime) = (timeout / 10 * 4, timeout / 10 * 3, timeout / 10)
+        (reviewInterval, delay) = (timeout / 10 * 4, Delay(timeout: timeout.wholeNanoseconds))
     }
 
     /// Whether another request may begin, whatever it costs.
@@ -53,26 +79,46 @@ struct RequestWindow {
     /// - Precondition: ``hasRoom(at:)`` has just been asked.
     mutating func begin(cost: Int) { current.cost += cost }
 
-    mutating func end(cost: Int, beganAt: Instant, hasTimedOut: Bool, at now: Instant) {
+    mutating func end(cost: Int, beganAt: Instant, _ outcome: Outcome, at now: Instant) {
         if beganAt >= current.beganAt {
             current.cost -= cost
         } else if beganAt >= previous.beganAt {
             previous.cost -= cost
         }
-        guard beganAt <= reachedAt else { return }
-        if now < beganAt + promptTime {
-            // Growth shows in the answers only a round trip later, so it slows down as they get slower.
-            let quarterCount = remainder + (cost + 1) / 2 * (now < beganAt + fastTime ? 4 : 1)
-            (limit, remainder) = (min(limit + quarterCount / 4, bounds.upperBound), quarterCount % 4)
-            promptAt = now
-        } else if beganAt >= shrunkAt, now > beganAt + lateTime, !hasTimedOut || promptAt < beganAt {
-            // Requests that began before the last halving say nothing about the present limit.
-            (limit, shrunkAt) = (max(limit / 2, bounds.lowerBound), now)
+        let time = now.nanoseconds &- beganAt.nanoseconds
+        if outcome != .timedOut { delay.note(time, at: now.nanoseconds) }
+        guard !delay.exceeds(time, tenths: 3) else {
+            if delay.exceeds(time, tenths: 4) {
+                shrink(after: outcome, cost: cost, beganAt: beganAt, at: now)
+            }
+            return
         }
+        promptAt = now
+        guard beganAt <= reachedAt, outcome == .answered, !delay.exceeds(delay.longest, tenths: 3) else {
+            return
+        }
+        // Growth shows in the answers only a round trip later, so it slows down as they get slower.
+        let quarterCount = remainder + (cost + 1) / 2 * (delay.exceeds(delay.longest, tenths: 1) ? 1 : 4)
+        (limit, remainder) = (min(limit + quarterCount / 4, bounds.upperBound), quarterCount % 4)
+    }
+
+    @inline(never)
+    private mutating func shrink(after outcome: Outcome, cost: Int, beganAt: Instant, at now: Instant) {
+        // Requests that began before the last halving say nothing about the present limit.
+        if beganAt >= shrunkAt, outcome != .timedOut || promptAt < beganAt {
+            if limit == bounds.lowerBound, outcome == .answered {
+                delay.base = min(now.nanoseconds - beganAt.nanoseconds, delay.timeout / 10 * 8)
+            }
+            // A late request may have stopped counting, and so may those that began with it.
+            let usage = beganAt < previous.beganAt ? limit : min(current.cost + previous.cost + cost, limit)
+            (limit, shrunkAt) = (usage / 2, now)
+        }
+        // What remains after a round of postponements is no more than the peers have served.
+        limit = max(outcome == .postponed ? limit - cost : limit, bounds.lowerBound)
     }
 
     private mutating func review(at now: Instant) {
-        previous = now < reviewAt + lateTime ? current : Generation(beganAt: now)
-        (current, reviewAt) = (Generation(beganAt: now), now + lateTime)
+        previous = now < reviewAt + reviewInterval ? current : Generation(beganAt: now)
+        (current, reviewAt) = (Generation(beganAt: now), now + reviewInterval)
     }
 }

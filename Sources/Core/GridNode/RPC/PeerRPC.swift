@@ -122,7 +122,7 @@ struct PeerRPC: ~Copyable {
         effects.completed.append(CompletedOperation(operation: operation, answer: answer))
     }
 
-    /// Has the caller of a read begin it again, with room for a value of that length.
+    /// Has the caller of a request begin it again, with room for an answer of that length.
     mutating func postpone(_ operation: OperationID, byteCount: Int) {
         let answer = CacheAnswer.failed(.postponed(RequestSize(byteCount: byteCount)))
         effects.completed.append(CompletedOperation(operation: operation, answer: answer))

@@ -30,7 +30,7 @@ package enum OperationFailure: Error, Hashable, Sendable {
     case notAString
     /// The primary is full, and its eviction policy lets it make no room. Nothing changed.
     case outOfMemory
-    /// A read of ``RequestSize/unknown`` size is to begin again with this size, once there is room for it. No user is told this.
+    /// A request of ``RequestSize/unknown`` size is to begin again with this size, once there is room for it. No user is told this.
     case postponed(RequestSize)
 }
 

@@ -1,15 +1,18 @@
-/// What the caller of a read knows of the length of its value.
+/// What the caller of a request knows of the length of its answer.
 ///
-/// Back-pressure needs that length before the value travels. So the first attempt of a read may end as
+/// Back-pressure needs that length before the answer travels. So the first attempt of a request may end as
 /// ``OperationFailure/postponed(_:)``, which tells it.
 package struct RequestSize: Hashable, Sendable {
+    /// A request that moves more bytes is large.
+    package static var smallByteCount: Int { 4 << 10 }
+
     private let rawValue: UInt32
 
-    /// The caller would not begin the read again, so it must not be postponed.
+    /// The caller would not begin the request again, so it must not be postponed.
     package static var ignored: RequestSize { RequestSize(rawValue: 0) }
     package static var unknown: RequestSize { RequestSize(rawValue: 1) }
 
-    /// The size of a read that was postponed; that happens only once.
+    /// The size of a request that was postponed; that happens only once.
     package init(byteCount: Int) { rawValue = UInt32(clamping: max(byteCount, 2)) }
 
     private init(rawValue: UInt32) { self.rawValue = rawValue }
@@ -18,6 +21,6 @@ package struct RequestSize: Hashable, Sendable {
 
     package var isKnown: Bool { rawValue > 1 }
 
-    /// The length of the value, or 0 if it is not known.
+    /// The length of the answer, or 0 if it is not known.
     package var byteCount: Int { isKnown ? Int(rawValue) : 0 }
 }

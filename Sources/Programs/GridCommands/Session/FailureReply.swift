@@ -52,7 +52,7 @@ extension CommandError {
                 "TRYAGAIN no owner can prove that it has every write up to the staleness bound"
                     + "\(Self.list(holders, as: "waiting for")); \(consequence)")
         case .postponed:
-            preconditionFailure("a postponed read begins again")
+            preconditionFailure("a postponed request begins again")
         case .notAString:
             self = .wrongType
         case .outOfMemory:

@@ -244,13 +244,11 @@ struct Pipeline: Sendable {
     /// Takes the answer to a request; returns whether there is now a request to begin or a reply to write.
     mutating func receive(_ answer: consuming CacheAnswer, for ticket: Int) -> Bool {
         let (index, byteCount) = (ticket - firstTicket, answer.valueByteCount)
-        if !steps[index].isUpdate {
-            sentReadCount -= 1
-            if isToBeRepeated(index, answer, byteCount) {
-                steps[index].state = .ready
-                cursor = min(cursor, index)
-                return true
-            }
+        if !steps[index].isUpdate { sentReadCount -= 1 }
+        if isToBeRepeated(index, answer, byteCount) {
+            steps[index].state = .ready
+            cursor = min(cursor, index)
+            return true
         }
         settle(index, answer, byteCount: byteCount)
         return cursor < steps.count || isOfFirstCommand(index)
@@ -275,12 +273,14 @@ struct Pipeline: Sendable {
         if blockedCount > 0 { unblock(after: index) }
     }
 
+    @inline(__always)
     private mutating func isToBeRepeated(_ index: Int, _ answer: CacheAnswer, _ byteCount: Int) -> Bool {
         if case .failed(.postponed(let size)) = answer {
             steps[index].request.size = size
             valueByteCount = max(size.byteCount, valueByteCount)
             return true
         }
+        guard !steps[index].isUpdate else { return false }
         valueByteCount = max(byteCount, valueByteCount - valueByteCount / 8)
         return heldByteCount + byteCount > 2 * Self.maximumByteCount && byteCount > 0
             && !isOfFirstCommand(index)
