@@ -171,6 +171,9 @@ let programs: [Target] = [
         linkerSettings: ["lua5.1", "lua5.1-bitop", "crypto"].map { .linkedLibrary($0) }),
     module("Sources/Programs", "GridTraces", ["GridDeterminism", "GridDocument"]),
     .systemLibrary(
+        name: "CXXHash", path: "Sources/Programs/CXXHash", pkgConfig: "libxxhash",
+        providers: [.apt(["libxxhash-dev"]), .brew(["xxhash"])]),
+    .systemLibrary(
         name: "CLZF", path: "Sources/Programs/CLZF", pkgConfig: "liblzf",
         providers: [.apt(["liblzf-dev"]), .brew(["liblzf"])]),
     .target(name: "CGridCRC64", path: "Sources/Programs/CGridCRC64"),
@@ -181,7 +184,8 @@ let programs: [Target] = [
     module(
         "Sources/Programs", "GridCommands",
         [
-            "CGridLua", "GridCollections", "GridDeterminism", "GridIdentity", "GridNode", "GridPlacement",
+            "CGridLua", "CXXHash", "GridCollections", "GridDeterminism", "GridIdentity", "GridNode",
+            "GridPlacement",
             "GridRDB", "GridReplication", "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridWire",
         ], [lifetimes]),
     module(

@@ -32,6 +32,9 @@ struct CommandManual {
         append key value: Appends bytes to a value.
         decr key: Decrements an integer by one.
         decrby key number: Decrements an integer by a number.
+        delex key [IFEQ value | IFNE value | IFDEQ digest | IFDNE digest]: Deletes a key if its value meets a condition.
+        delifeq key value: Deletes a key if it has this value.
+        digest key: Returns the XXH3 hash of a value.
         get key: Returns the value of a key.
         getdel key: Returns a value and deletes the key.
         getex key [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | PERSIST]: Returns a value and changes its expiry.
@@ -42,9 +45,10 @@ struct CommandManual {
         incrbyfloat key decimal: Increments a number by a decimal, in exact arithmetic.
         mget key …: Returns the values of several keys, read concurrently.
         mset (key value) …: Sets several keys, written concurrently.
+        msetex count (key value) … [NX | XX] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL]: Sets several keys with a TTL.
         msetnx (key value) …: Sets several keys only if none of them exists.
         psetex key milliseconds value: Sets a value with a TTL in milliseconds.
-        set key value [NX | XX | IFEQ value] [GET] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL]: Sets the value of a key.
+        set key value [NX | XX | IFEQ value | IFNE value | IFDEQ digest | IFDNE digest] [GET] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL]: Sets the value of a key.
         setex key seconds value: Sets a value with a TTL in seconds.
         setnx key value: Sets a value only if the key does not exist.
         setrange key offset value: Overwrites part of a value.
@@ -290,6 +294,7 @@ struct CommandManual {
         cluster|info: Returns the state of the cluster.
         cluster|keyslot key: Returns the slot of a key.
         cluster|myid: Returns this node's ID.
+        cluster|myshardid: Returns the ID of this node's shard.
         cluster|nodes: Lists the nodes and their slots as text.
         cluster|shards: Lists the nodes and their slots.
         cluster|slots: Lists the slot ranges and their nodes.

@@ -203,6 +203,8 @@ struct KeyPositions: Hashable, Sendable {
     let step: Int
     /// Which argument says how many further keys follow it; 0 when none does.
     var countIndex = 0
+    /// From one of those keys to the next.
+    var countedStep = 1
     /// Whether they are those of a script, which is given them as the client has named them.
     var isOfScript = false
     /// Whether the argument of a `STORE` option of `SORT` is one, too.
@@ -219,6 +221,7 @@ struct KeyPositions: Hashable, Sendable {
     static let alternate = KeyPositions(first: 1, last: -1, step: 2)
     static let allButLast = KeyPositions(first: 1, last: -2, step: 1)
     static let targetAndCounted = KeyPositions(first: 1, last: 1, step: 1, countIndex: 2)
+    static let countedPairs = KeyPositions(first: 0, last: 0, step: 0, countIndex: 1, countedStep: 2)
     static let ofSorting = KeyPositions(first: 1, last: 1, step: 1, isOfSorting: true)
     static let shardChannel = KeyPositions(first: 1, last: 1, step: 1, areChannels: true)
     static let shardChannels = KeyPositions(first: 1, last: -1, step: 1, areChannels: true)
@@ -238,7 +241,7 @@ struct KeyPositions: Hashable, Sendable {
                     by: step)) : []
         if isOfSorting { return fixed + (Sorting.targetIndex(in: request).map { [$0] } ?? []) }
         guard countIndex > 0, countIndex < request.count else { return fixed }
-        let count = min(max(0, request.integer(at: countIndex) ?? 0), Int64(request.count - countIndex - 1))
-        return fixed + (countIndex + 1..<countIndex + 1 + Int(count))
+        let count = Int(clamping: max(0, request.integer(at: countIndex) ?? 0))
+        return fixed + stride(from: countIndex + 1, to: request.count, by: countedStep).prefix(count)
     }
 }

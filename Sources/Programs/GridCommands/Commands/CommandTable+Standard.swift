@@ -4,7 +4,8 @@ extension CommandTable {
         userCommands + connectionCommands + stringCommands + editingCommands + keyCommands + keyspaceCommands
             + expiryCommands
             + serverCommands + transactionCommands + scriptCommands + channelCommands + clusterCommands
-            + collectionCommands + DumpCommands.specifications + BitCommands.specifications + [
+            + collectionCommands + DumpCommands.specifications + BitCommands.specifications
+            + ConditionalCommands.specifications + [
                 WaitCommand.specification
             ])
 
@@ -92,7 +93,7 @@ extension CommandTable {
         .init("mset", arity: -3, [.writes, .needsMemory], .string, keys: .alternate, keyed: setMany),
         .init("msetnx", arity: -3, [.writes, .needsMemory], .string, keys: .alternate, setManyIfAbsent),
         .init("psetex", arity: 4, [.writes, .needsMemory], .string, keys: .one, keyed: setWithMilliseconds),
-        .init("set", arity: -3, [.writes, .needsMemory], .string, keys: .one, keyed: set, setIfEqual),
+        .init("set", arity: -3, [.writes, .needsMemory], .string, keys: .one, keyed: set, setIfValueMatches),
         .init("setex", arity: 4, [.writes, .needsMemory], .string, keys: .one, keyed: setWithSeconds),
         .init("setnx", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, keyed: setIfAbsent),
         .init("strlen", arity: 2, [.readsOnly, .isFast], .string, keys: .one, keyed: countValueBytes),
@@ -277,6 +278,7 @@ extension CommandTable {
         .init("cluster|info", arity: 2, .whileStale, [], summarizeCluster),
         .init("cluster|keyslot", arity: 3, .whileStale, [], tellKeySlot),
         .init("cluster|myid", arity: 2, .whileStale, [], tellNodeID),
+        .init("cluster|myshardid", arity: 2, .whileStale, [], tellShardID),
         .init("cluster|nodes", arity: 2, .whileStale, [], tellNodes),
         .init("cluster|shards", arity: 2, .whileStale, [], tellShards),
         .init("cluster|slots", arity: 2, .whileStale, [], tellSlots),

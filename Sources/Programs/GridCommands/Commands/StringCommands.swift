@@ -14,27 +14,29 @@ extension CommandTable {
         .read(then: .valueByteCount)
     }
 
-    /// `SET key value [NX | XX | IFEQ value] [GET] [EX seconds | PX milliseconds | EXAT time | PXAT time | KEEPTTL]`.
+    /// `SET key value [NX | XX | condition] [GET] [EX seconds | PX milliseconds | EXAT time | PXAT time | KEEPTTL]`.
     static func set(_ request: RESPRequest, _ client: borrowing ClientState) throws(CommandError)
         -> KeyedCommand?
     {
         let options = try StringOptions(request, from: 3, for: .set, at: client.now)
-        guard options.expectedValue == nil else { return nil }
+        guard options.valueCondition == nil else { return nil }
         return .change(options.rule(for: client), operandAt: 2, then: options.reply)
     }
 
-    /// `SET` with `IFEQ`, which has to read first.
-    static func setIfEqual(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
+    /// `SET` with a ``ValueCondition``, which has to read first.
+    static func setIfValueMatches(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
         -> CommandOutcome
     {
         let options = try StringOptions(request, from: 3, for: .set, at: client.now)
         let update = EntryUpdate(
             key: request.bytes(at: 1), options.rule(for: client), operand: request.bytes(at: 2))
-        let (expected, reply) = (options.expectedValue, options.reply)
+        let (condition, reply) = (options.valueCondition, options.reply)
         return try Rehearsal.ofOneCommand([update.key], &client) { client in
             .proceed([.orderedRead(key: update.key)]) { answers, client throws(CommandError) in
                 guard answers[0].entry?.kind == nil else { throw .wrongType }
-                if answers[0].entry?.value == expected { return .perform(client.change(update), then: reply) }
+                if try condition?.holds(for: answers[0].entry?.value) != false {
+                    return .perform(client.change(update), then: reply)
+                }
                 if options.returnsPrevious {
                     client.write(.value, answers[0])
                 } else {
@@ -85,9 +87,16 @@ extension CommandTable {
         guard request.count % 2 == 1 else {
             throw .wrongArgumentCount(of: request.text(at: 0).lowercased())
         }
+        return latestPairs(of: request, in: 1..<request.count)
+    }
+
+    /// The same for these arguments.
+    static func latestPairs(of request: RESPRequest, in indices: Range<Int>) -> [(
+        key: [UInt8], value: [UInt8]
+    )] {
         var named: Set<[UInt8]> = []
         var pairs: [(key: [UInt8], value: [UInt8])] = []
-        for index in stride(from: request.count - 2, through: 1, by: -2) {
+        for index in stride(from: indices.upperBound - 2, through: indices.lowerBound, by: -2) {
             let key = request.bytes(at: index)
             if named.insert(key).inserted { pairs.append((key, request.bytes(at: index + 1))) }
         }

@@ -17,8 +17,7 @@ struct StringOptions: Hashable, Sendable {
     }
 
     private(set) var condition: EntryUpdate.Condition = .always
-    /// The value that must be there, if the client said one.
-    private(set) var expectedValue: [UInt8]?
+    private(set) var valueCondition: ValueCondition?
     private(set) var returnsPrevious = false
     /// What was said about the expiry, if anything.
     private(set) var expiry: EntryUpdate.ExpiryChange?
@@ -46,17 +45,14 @@ struct StringOptions: Hashable, Sendable {
                 index += 1
                 continue
             }
-            if command == .set, request.isKeyword("IFEQ", at: index), index + 1 < end,
-                condition == .always, expectedValue == nil
-            {
-                expectedValue = request.bytes(at: index + 1)
-                index += 2
+            guard let next = Self.expiryKind(request, at: index, for: command) else {
+                guard command == .set, index + 1 < end, condition == .always, valueCondition == nil,
+                    let found = ValueCondition(request, at: index)
+                else { throw .syntax }
+                (valueCondition, index) = (found, index + 2)
                 continue
             }
-            guard let next = Self.expiryKind(request, at: index, for: command), kind == nil || kind == next
-            else {
-                throw .syntax
-            }
+            guard kind == nil || kind == next else { throw .syntax }
             kind = next
             switch next {
             case .keep, .persist:
@@ -72,9 +68,9 @@ struct StringOptions: Hashable, Sendable {
 
     /// Takes an option of `SET` that is not about the expiry; `false` when it is none, or contradicts another.
     private mutating func readFlag(_ request: RESPRequest, at index: Int) -> Bool {
-        if request.isKeyword("NX", at: index), condition != .ifPresent, expectedValue == nil {
+        if request.isKeyword("NX", at: index), condition != .ifPresent, valueCondition == nil {
             condition = .ifAbsent
-        } else if request.isKeyword("XX", at: index), condition != .ifAbsent, expectedValue == nil {
+        } else if request.isKeyword("XX", at: index), condition != .ifAbsent, valueCondition == nil {
             condition = .ifPresent
         } else if request.isKeyword("GET", at: index) {
             returnsPrevious = true

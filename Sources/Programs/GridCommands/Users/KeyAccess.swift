@@ -10,7 +10,8 @@ struct KeyAccess: OptionSet, Hashable, Sendable {
     private static let blindWrites: Set<String> = [
         "append", "del", "expire", "expireat", "hdel", "hmset", "hset", "hsetnx", "linsert", "lpush",
         "lpushx",
-        "lrem", "lset", "ltrim", "mset", "msetnx", "persist", "pexpire", "pexpireat", "psetex", "restore",
+        "lrem", "lset", "ltrim", "mset", "msetex", "msetnx", "persist", "pexpire", "pexpireat", "psetex",
+        "restore",
         "restore-asking", "rpush", "rpushx", "sadd", "setex", "setnx", "setrange", "srem", "unlink", "zrem",
         "zremrangebylex",
         "zremrangebyrank", "zremrangebyscore",
@@ -23,7 +24,7 @@ extension KeyAccess {
             self = .read
         } else if command.name == "set" {
             let readsValue = (0..<request.count).dropFirst(3).contains {
-                request.isKeyword("GET", at: $0) || request.isKeyword("IFEQ", at: $0)
+                request.isKeyword("GET", at: $0) || ValueCondition(request, at: $0) != nil
             }
             self = readsValue ? .all : .write
         } else {
