@@ -1,4 +1,4 @@
-import GridIdentity
+package import GridIdentity
 import GridPlacement
 
 /// Where the list of all keys of a cluster goes on, as a number that any client can keep and any member understands.
@@ -34,11 +34,16 @@ package struct KeyCursor: Hashable, Sendable {
             | UInt64(position.part.number)
     }
 
-    /// The position under this placement: the beginning of the part when the cursor was made under another one.
-    func position(in table: PlacementTable) -> KeyPosition {
+    /// The part that is being listed; no key of an earlier one comes again.
+    package var part: SlotPart {
         guard let part = SlotPart(number: UInt8(rawValue & 0x7F)) else {
             preconditionFailure("a cursor without a part: \(rawValue)")
         }
+        return part
+    }
+
+    /// The position under this placement: the beginning of the part when the cursor was made under another one.
+    func position(in table: PlacementTable) -> KeyPosition {
         guard rawValue >> 8 & 0xFF == Self.tag(of: table) else { return KeyPosition(part: part) }
         let (place, member) = (rawValue >> Self.placeShift).quotientAndRemainder(
             dividingBy: UInt64(table.members.count))

@@ -144,6 +144,10 @@ struct KeyedCommand: Sendable {
         switch reply {
         case .single(let reply):
             return .perform(cacheRequest(forKeyAt: 1, in: request, of: client), then: reply)
+        case .combined(.appliedCount)
+        where request.count > Self.groupCount && !client.isScripted && !client.transaction.isExecuting
+            && (1..<request.count).allSatisfy({ Replica.isValid(keyByteCount: request.range(at: $0).count) }):
+            return changeInGroups(from: 1, of: request, appliedCount: 0, for: client)
         case .combined(let reply):
             var requests: [CacheRequest] = []
             var named: Set<[UInt8]> = []
@@ -152,6 +156,25 @@ struct KeyedCommand: Sendable {
                 if operandDistance == 0 || named.insert(next.key).inserted { requests.append(next) }
             }
             return .performAll(requests.reversed(), then: reply)
+        }
+    }
+
+    /// For how many keys of a long `DEL` requests are made at a time; each takes many times the memory of its key.
+    private static let groupCount = 8_192
+
+    private func changeInGroups(
+        from start: Int, of request: RESPRequest, appliedCount: Int, for client: borrowing ClientState
+    ) -> CommandOutcome {
+        let end = min(start + Self.groupCount, request.count)
+        var requests: [CacheRequest] = []
+        for index in start..<end { requests.append(cacheRequest(forKeyAt: index, in: request, of: client)) }
+        return .proceed(requests) { answers, client in
+            let count = appliedCount + answers.count { $0.update.isApplied }
+            if end < request.count {
+                return changeInGroups(from: end, of: request, appliedCount: count, for: client)
+            }
+            client.reply.writeInteger(Int64(count))
+            return .replied
         }
     }
 }

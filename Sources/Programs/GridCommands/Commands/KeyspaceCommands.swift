@@ -60,17 +60,29 @@ extension CommandTable {
         }
     }
 
-    /// `KEYS pattern`: an error when there are too many, instead of a reply that stops everything else.
+    /// `KEYS pattern`: the thread serves others between the pages.
     static func listAllKeys(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        let limit = client.configuration.maximumListedKeyCount
         let pattern = KeyPattern(request.bytes(at: 1), in: client.keySpace)
-        return .survey(client.scoped(.list(limit: limit, matching: pattern.namePattern))) {
+        return listKeys(from: nil, matching: pattern, into: KeyCollector(matching: pattern), client)
+    }
+
+    private static func listKeys(
+        from cursor: KeyCursor?, matching pattern: KeyPattern, into collector: KeyCollector,
+        _ client: ClientState
+    ) -> CommandOutcome {
+        // A script runs again for each page.
+        let limit = client.isScripted ? maximumScanCount : pageCount
+        return .survey(client.scoped(.list(from: cursor, limit: limit, matching: pattern.namePattern))) {
             findings, client throws(CommandError) in
-            guard findings.next == nil else {
+            let maximum = client.configuration.maximumReplyByteCount
+            guard collector.add(findings) <= maximum else {
                 throw CommandError(
-                    "ERR more than \(limit) keys to examine; use SCAN instead")
+                    "ERR the keys exceed the reply limit of \(maximum) bytes; use SCAN instead")
             }
-            client.writeKeys(findings, matching: pattern)
+            if let next = findings.next {
+                return listKeys(from: next, matching: pattern, into: collector, client)
+            }
+            collector.write(to: &client.reply)
             return .replied
         }
     }
