@@ -67,6 +67,10 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let sharedPolls = Capabilities(rawValue: 67_108_864)
     /// The reply that a request in a batch is postponed.
     package static let postponements = Capabilities(rawValue: 134_217_728)
+    /// Reports about the service of Redis clients.
+    package static let clientReports = Capabilities(rawValue: 268_435_456)
+    /// Hashes whose fields expire.
+    package static let fieldExpiry = Capabilities(rawValue: 536_870_912)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -74,6 +78,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
-        .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements,
+        .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
     ]
 }

@@ -45,7 +45,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     /// Names the next operation or survey of a user.
     private var nextNumber: UInt64 = 0
 
-    /// `clock` tells the time within a long event; it may lag by a few milliseconds. Without one, work takes no time.
+    /// Makes a plane whose `clock` tells the time within a long event, give or take a few milliseconds.
     package init(
         number: Int = 0, local: LinkIdentity, replica: Replica, configuration: DataPlaneConfiguration,
         clock: @escaping () -> Instant = { .zero }

@@ -184,6 +184,11 @@ extension SidecarConfiguration {
         package var keyEvents = ""
         /// The setting `resp.memcached_addr`; `nil` when no clients of memcached are served.
         package var memcachedAddress: NodeAddress?
+        /// The setting `resp.sentinel_addr`; `nil` when no clients of Sentinel are served.
+        package var sentinelAddress: NodeAddress?
+        package var sentinelNames = ["mymaster"]
+        /// The setting `resp.replica_addr`.
+        package var replicaAddress: NodeAddress?
         /// The settings below `resp.tls`; empty when clients do not speak TLS.
         package var certificateFile = ""
         package var keyFile = ""

@@ -5,11 +5,12 @@ package import GridDriver
 package import GridIdentity
 private import GridLink
 private import GridNode
+private import GridReplication
 package import GridRuntime
 package import GridTLS
 private import Synchronization
 
-/// The port for Redis clients, and that for clients of memcached.
+/// The ports for clients of Redis, Sentinel and memcached.
 ///
 /// Connections are accepted on the first loop and served by all loops in turn, each by the data plane of its loop: a
 /// request that this node can answer by itself never changes threads.
@@ -24,6 +25,7 @@ package final class RESPServer: Sendable {
     /// One of the places where clients connect.
     private struct Entrance: Sendable {
         let dialect: ClientDialect
+        let isReplicaPort: Bool
         /// As `CLIENT LIST` shows it.
         let address: String
         /// Whether it is a Unix socket, whose clients have no address of their own.
@@ -41,13 +43,15 @@ package final class RESPServer: Sendable {
     private let listener: TCPListener?
     private let unixListener: TCPListener?
     private let memcachedListener: TCPListener?
+    private let sentinelListener: TCPListener?
+    private let replicaListener: TCPListener?
     private let counters: ServerCounters
     private let users: UserDirectory?
     private let credentials: TLSCredentials?
     private let channels = ChannelHub()
     private let onOccurrence: @Sendable (ServerOccurrence) -> Void
     private let turn = Atomic<UInt>(0)
-    private let startedRecorder = Locked<TrafficRecorder?>(nil)
+    private let started = Locked<Administration?>(nil)
 
     /// Claims the port; nobody is served yet.
     ///
@@ -60,17 +64,20 @@ package final class RESPServer: Sendable {
         credentials: TLSCredentials? = nil,
         onOccurrence: @escaping @Sendable (ServerOccurrence) -> Void = { _ in }
     ) throws(SocketError) {
+        var configuration = configuration
+        configuration.usesTLS = credentials != nil
         self.configuration = configuration
         self.onOccurrence = onOccurrence
         self.users = users
         self.credentials = credentials
         counters = ServerCounters(maximumClientCount: configuration.maximumClientCount)
-        listener = try configuration.bindAddress.map { address throws(SocketError) in
-            try TCPListener(binding: address)
+        func claim(_ address: NodeAddress?) throws(SocketError) -> TCPListener? {
+            try address.map { address throws(SocketError) in try TCPListener(binding: address) }
         }
-        memcachedListener = try configuration.memcachedAddress.map { address throws(SocketError) in
-            try TCPListener(binding: address)
-        }
+        listener = try claim(configuration.bindAddress)
+        memcachedListener = try claim(configuration.memcachedAddress)
+        sentinelListener = try claim(configuration.sentinelAddress)
+        replicaListener = try claim(configuration.replicaAddress)
         unixListener = try configuration.unixSocketPath.map { path throws(SocketError) in
             try TCPListener(bindingPath: path, mode: configuration.unixSocketMode)
         }
@@ -81,8 +88,15 @@ package final class RESPServer: Sendable {
     /// Where clients of memcached connect.
     package var memcachedAddress: NodeAddress? { memcachedListener?.boundAddress }
 
+    package var sentinelAddress: NodeAddress? { sentinelListener?.boundAddress }
+
+    package var replicaAddress: NodeAddress? { replicaListener?.boundAddress }
+
+    /// Whether clients follow this node's word to another one, which takes them a moment.
+    package var redirectsClients: Bool { configuration.session.isCluster || sentinelListener != nil }
+
     /// `nil` before the start.
-    package var recorder: TrafficRecorder? { startedRecorder.withLock { $0 } }
+    package var recorder: TrafficRecorder? { started.withLock { $0 }?.facilities.recorder }
 
     /// What happened at the port; from any thread.
     package var statistics: ServerStatistics { counters.statistics }
@@ -102,29 +116,33 @@ package final class RESPServer: Sendable {
         guard let address = boundAddress ?? unixListener?.boundAddress else {
             preconditionFailure("a server has a port or a Unix socket")
         }
+        let reports = PeerReports()
         let facilities = ClientFacilities(
             users: users, replica: node.replica, clock: MicrosecondClock { SystemClock().wallInMicroseconds },
-            receiverCount: { [channels] in channels.receiverCount(of: $0) })
+            receiverCount: { [channels] in channels.receiverCount(of: $0) + reports.receiverCount(of: $0) })
         facilities.hostScripts(configuration.session)
-        startedRecorder.withLock { $0 = facilities.recorder }
         let administration = Administration(
             node: node, configuration: configuration, boundAddress: address, counters: counters,
-            channels: channels,
-            facilities: facilities)
+            channels: channels, reports: reports, facilities: facilities)
+        started.withLock { $0 = administration }
         node.replica.clients.address = boundAddress.map {
             configuration.addressForClients(bound: $0, peerHost: node.identity.address.host)
         }
         if configuration.session.isCluster { administration.directory.start() }
+        beginReporting(for: administration)
         administration.observeKeys()
         node.observeChannels { [channels] message in channels.deliver(message) }
         let loop = node.loops[0]
         let isTaken = loop.submit { [self] in
             do throws(SocketError) {
-                for case let listener? in [listener, unixListener] {
+                for case let listener? in [listener, unixListener, replicaListener] {
                     try open(listener, for: .redis, on: loop, administration)
                 }
                 if let memcachedListener {
                     try open(memcachedListener, for: .memcached, on: loop, administration)
+                }
+                if let sentinelListener {
+                    try open(sentinelListener, for: .sentinel, on: loop, administration)
                 }
                 completion(nil)
             } catch {
@@ -134,6 +152,35 @@ package final class RESPServer: Sendable {
         if !isTaken { completion(.loopStopped) }
     }
 
+    private func beginReporting(for administration: Administration) {
+        var status = ClientReport.Status()
+        status.address = administration.node.replica.clients.address
+        (status.sentinelPort, status.replicaPort) = (sentinelAddress?.port ?? 0, replicaAddress?.port ?? 0)
+        administration.exchange.start(with: status) { [weak sentinel = administration.sentinel] in
+            sentinel?.announceSwitches()
+        }
+        administration.facilities.routing.answerSentinelClients { [weak sentinel = administration.sentinel] in
+            sentinel?.view(for: $0)
+        }
+    }
+
+    /// Sends the clients of Sentinel and of Redis Cluster to other nodes, because this one is about to leave.
+    ///
+    /// The other members learn it first, so that a client which asks them is not sent back.
+    package func beginDraining() async {
+        guard let administration = started.withLock({ $0 }) else { return }
+        let directory = administration.directory
+        let slots = configuration.session.isCluster ? directory.topology?.localSlots : nil
+        await withCheckedContinuation { continuation in
+            administration.exchange.announceDraining { continuation.resume() }
+        }
+        guard let slots else { return }
+        administration.facilities.routing.begin(
+            ClientRouting.Drain(of: slots) { [weak directory] in
+                directory?.topology?.remoteMaster(of: $0)?.address
+            })
+    }
+
     private func open(
         _ listener: TCPListener, for dialect: ClientDialect, on loop: EventLoop,
         _ administration: Administration
@@ -141,7 +188,8 @@ package final class RESPServer: Sendable {
         listener.onRefusal = { [onOccurrence] error in onOccurrence(.clientNotAccepted(error)) }
         let path = listener === unixListener ? configuration.unixSocketPath : nil
         let entrance = Entrance(
-            dialect: dialect, address: path.map { "\($0):0" } ?? listener.boundAddress.description,
+            dialect: dialect, isReplicaPort: listener === replicaListener,
+            address: path.map { "\($0):0" } ?? listener.boundAddress.description,
             isLocal: path != nil,
             credentials: path == nil ? credentials : nil)
         try listener.start(on: loop) { [self] socket in
@@ -149,12 +197,15 @@ package final class RESPServer: Sendable {
         }
     }
 
-    /// Frees the ports; who is connected stays; from any thread.
+    /// Frees the ports except that of Sentinel; from any thread.
+    ///
+    /// Who is connected stays until the node refuses requests.
     package func stopAccepting(on node: NodeDriver) {
-        node.loops[0].submit { [listener, unixListener, memcachedListener] in
-            listener?.close()
-            unixListener?.close()
-            memcachedListener?.close()
+        node.loops[0].submit { [self] in
+            for listener in [listener, unixListener, memcachedListener, replicaListener] { listener?.close() }
+        }
+        for roster in started.withLock({ $0 })?.rosters ?? [] {
+            roster.loop.submit { roster.dismissAll { !node.replica.acceptsRequests } }
         }
     }
 
@@ -176,6 +227,7 @@ package final class RESPServer: Sendable {
             openedAt: SystemClock().wall)
         var configuration = configuration
         configuration.session.dialect = entrance.dialect
+        configuration.session.isReplicaPort = entrance.isReplicaPort
         let isTaken = plane.loop.submit { [configuration, counters, onOccurrence] in
             RESPConnection.serve(
                 client, socket, securedBy: entrance.credentials?.makeSession(.accepting), on: plane,
@@ -192,7 +244,7 @@ package final class RESPServer: Sendable {
         let session = entrance.credentials?.makeSession(.accepting)
         guard let stream = try? TCPStream.adopt(socket, on: loop, securedBy: session) else { return }
         let words =
-            entrance.dialect == .redis
+            entrance.dialect != .memcached
             ? "-ERR max number of clients reached" : "ERROR Too many open connections"
         let reply = Array("\(words)\r\n".utf8)
         // Who is turned away must not use up the descriptors: beyond a few, the reply is no longer waited for.

@@ -13,6 +13,13 @@ package struct RESPServerConfiguration: Hashable, Sendable {
     package var unixSocketMode = 0o660
     /// Where clients of memcached connect, if any are served.
     package var memcachedAddress: NodeAddress?
+    /// Where clients of Sentinel connect, if any are served, and the names by which they may ask for a master.
+    package var sentinelAddress: NodeAddress?
+    package var sentinelNames = ["mymaster"]
+    /// Where the node serves Redis clients under the role of a replica, if it does.
+    package var replicaAddress: NodeAddress?
+    /// Whether clients have to speak TLS.
+    var usesTLS = false
     /// How many clients may be connected; further ones are told so and turned away.
     package var maximumClientCount: Int
     /// What holds for all connections.

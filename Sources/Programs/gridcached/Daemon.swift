@@ -201,6 +201,12 @@ struct Daemon {
                 if let path = server.unixSocketPath {
                     log.write(LogEvent(.info, "unix_socket.listening").with("path", path))
                 }
+                if let address = server.sentinelAddress {
+                    log.write(LogEvent(.info, "sentinel.listening").with("address", address))
+                }
+                if let address = server.replicaAddress {
+                    log.write(LogEvent(.info, "replica.listening").with("address", address))
+                }
                 if let address = server.memcachedAddress {
                     log.write(LogEvent(.info, "memcached.listening").with("address", address))
                 }
@@ -284,9 +290,10 @@ struct Daemon {
 
     private func end(_ ending: Ending) async -> ExitStatus {
         let (leaveTimeout, leaveLimit) = configuration.node.leaveTimes
-        // Nobody is waited for who cannot ask whether the node is ready, or has no other node to turn to.
+        // Nobody is waited for who cannot learn that the node drains, or has no other node to turn to.
+        let isTold = admin != nil || server?.redirectsClients == true
         let drainDelay =
-            admin != nil && node.overview.liveMemberCount > 1 ? configuration.http.drainDelay : .zero
+            isTold && node.overview.liveMemberCount > 1 ? configuration.http.drainDelay : .zero
         let savingTimeout =
             node.snapshots == nil ? .zero : configuration.snapshot.shutdownTimeout + Self.storeTimeout
         supervisor.tell(
@@ -300,6 +307,7 @@ struct Daemon {
                     .with("estimated_seconds", node.estimatedLeaveTime.components.seconds))
             admin?.announceEnd()
             node.snapshots?.announceEnd()
+            await server?.beginDraining()
             // Nothing cancels this task; a second signal ends the process.
             try? await Task.sleep(for: drainDelay)
             let isRestart = ending.isRestart ? await maySkipHandoff() : false

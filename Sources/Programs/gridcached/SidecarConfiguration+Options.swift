@@ -38,6 +38,7 @@ extension SidecarConfiguration {
                 maximumRequestByteCount: max(standard.maximumRequestByteCount, longest + 1 << 20)),
             isCluster: resp.isCluster)
         session.redirects = resp.redirects
+        session.zone = node.zone
         session.keySpaceTimesToLive = Dictionary(
             resp.keySpaceLifetimes.map { ($0.keySpace, $0.value == .zero ? nil : $0.value) },
             uniquingKeysWith: { $1 })
@@ -47,6 +48,8 @@ extension SidecarConfiguration {
         server.unixSocketPath = resp.unixSocket.isEmpty ? nil : resp.unixSocket
         server.unixSocketMode = resp.unixSocketMode
         server.memcachedAddress = resp.memcachedAddress
+        (server.sentinelAddress, server.sentinelNames) = (resp.sentinelAddress, resp.sentinelNames)
+        server.replicaAddress = resp.replicaAddress
         server.maximumBacklogByteCount = resp.maximumBacklogInMebibytes << 20
         server.keyEvents = KeyEventSelection(resp.keyEvents) ?? []
         return server

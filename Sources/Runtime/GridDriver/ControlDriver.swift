@@ -15,7 +15,7 @@ import Synchronization
 ///
 /// Confined to the thread of its loop, except where it says otherwise.
 final class ControlDriver: @unchecked Sendable {
-    // `@unchecked Sendable`: `published`, `failed`, `refusals`, `memberObservers` and `readiness` are synchronised; every other use happens on the loop's
+    // `@unchecked Sendable`: `published`, `failed`, `refusals`, the observers and `readiness` are synchronised; every other use happens on the loop's
     // thread, as the machine's driver checks.
 
     /// How often clocks, deadlines and statistics are looked after.
@@ -36,6 +36,7 @@ final class ControlDriver: @unchecked Sendable {
     private let failed = Locked(SocketError?.none)
     private let refusals = Atomic<UInt64>(0)
     private let memberObservers = Locked<[@Sendable (MemberChange) -> Void]>([])
+    private let overviewObservers = Locked<[@Sendable () -> Void]>([])
 
     private var driver: MachineDriver<Node>?
     private var acceptor: Acceptor?
@@ -79,6 +80,10 @@ final class ControlDriver: @unchecked Sendable {
     /// Has `observer` called with everything that changes among the members from now on; from any thread.
     func observeMembers(_ observer: @escaping @Sendable (MemberChange) -> Void) {
         memberObservers.withLock { $0.append(observer) }
+    }
+
+    func observeOverview(_ observer: @escaping @Sendable () -> Void) {
+        overviewObservers.withLock { $0.append(observer) }
     }
 
     /// Begins on the loop's thread.
@@ -330,6 +335,7 @@ final class ControlDriver: @unchecked Sendable {
             observer(.ready(memberCount: overview.liveMemberCount))
         }
         if overview.isReady, overview.awaitedMemberCount == 0 { readiness.open() }
+        for observer in overviewObservers.withLock({ $0 }) { observer() }
         if hasLeft { reportLeft() }
     }
 

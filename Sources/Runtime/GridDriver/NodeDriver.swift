@@ -248,6 +248,11 @@ package final class NodeDriver: Sendable {
         control.observeMembers(observer)
     }
 
+    /// Has `observer` called, on the control plane's loop, whenever the members, the ownership or the readiness may have changed.
+    package func observeOverview(_ observer: @escaping @Sendable () -> Void) {
+        control.observeOverview(observer)
+    }
+
     /// Has `observer` called, on any loop, with every message to a channel that any member publishes from now on.
     package func observeChannels(_ observer: @escaping @Sendable (ChannelMessage) -> Void) {
         channels.observe(observer)

@@ -12,6 +12,7 @@ package final class ClientService: Sendable {
         var scriptRunner: ScriptRunner?
         var keyEvents: StampedSetting?
         var observer: (@Sendable (UInt64) -> Void)?
+        var reportObserver: (@Sendable (ClientReport) -> Void)?
     }
 
     private let state = Locked(State())
@@ -27,6 +28,14 @@ package final class ClientService: Sendable {
         get { state.withLock { $0.scriptRunner } }
         set { state.withLock { $0.scriptRunner = newValue } }
     }
+
+    /// Calls `observer` on any thread with each report of another member.
+    package func observeReports(_ observer: @escaping @Sendable (ClientReport) -> Void) {
+        state.withLock { $0.reportObserver = observer }
+    }
+
+    /// Returns whether anybody has a use for the report.
+    func take(_ report: ClientReport) -> Bool { state.withLock { $0.reportObserver }?(report) != nil }
 
     /// Which keyspace notifications a client has selected last; `nil` when none has.
     package var keyEvents: StampedSetting? { state.withLock { $0.keyEvents } }

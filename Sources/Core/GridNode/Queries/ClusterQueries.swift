@@ -142,6 +142,9 @@ struct ClusterQueries: ~Copyable {
             receive(.snapshots([]), for: key, over: &rpc, at: now)
         case .ask(let member, .keyEvents) where !rpc.member(member, of: ownership, supports: .sharedKeyEvents):
             finish(key, with: .success(SurveyFindings()), into: &rpc.effects)
+        case .ask(let member, .clientReport)
+        where !rpc.member(member, of: ownership, supports: .clientReports):
+            receive(.serves(nil), for: key, over: &rpc, at: now)
         case .ask(let member, let question):
             let purpose = PeerRequest.Purpose.survey(key)
             let request = rpc.ask(
@@ -173,7 +176,7 @@ extension MemberQuestion {
         switch self {
         case .list(let question): question.isThorough
         case .draw, .count: true
-        case .clientAddress, .custody, .snapshots, .keyEvents, .load: false
+        case .clientAddress, .custody, .snapshots, .keyEvents, .load, .clientReport: false
         }
     }
 }

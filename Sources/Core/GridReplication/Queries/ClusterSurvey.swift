@@ -40,6 +40,9 @@ package struct ServingMember: Hashable, Sendable {
     package let node: NodeID
     /// Where clients connect.
     package let address: NodeAddress
+    /// See ``ClientReport/Status``.
+    package var replicaPort: UInt16 = 0
+    package var isDraining = false
 
     package init(node: NodeID, address: NodeAddress) {
         self.node = node

@@ -14,6 +14,7 @@ private enum Tag {
     static let keyEvents: UInt8 = 6
     /// As a question it follows ``count``, where an older member skips it, so it needs no capability.
     static let load: UInt8 = 7
+    static let clientReport: UInt8 = 8
 }
 
 /// What else is said of a list, as bits.
@@ -97,6 +98,9 @@ extension WireWriter {
             writeCountedBytes(bytes.span)
         case .custody:
             write(Tag.custody)
+        case .clientReport(let report):
+            write(Tag.clientReport)
+            write(report)
         case .keyEvents(let setting):
             write(Tag.keyEvents)
             write(setting)
@@ -169,6 +173,7 @@ extension WireReader {
         case Tag.draw: return .draw(try readUInt64())
         case Tag.clientAddress: return .clientAddress
         case Tag.custody: return .custody
+        case Tag.clientReport: return .clientReport(try readClientReport())
         case Tag.keyEvents: return .keyEvents(try readStampedSetting())
         case Tag.snapshots:
             return .snapshots(

@@ -17,6 +17,8 @@ package enum MemberQuestion: Hashable, Sendable {
     case keyEvents(StampedSetting)
     /// Its ``MemberLoad``; a member that is too old for the question answers ``count`` instead.
     case load
+    /// It is to take note of this; a member that has no use for it answers ``MemberAnswer/serves(_:)``.
+    case clientReport(ClientReport)
 }
 
 /// A question for the next keys of a part.

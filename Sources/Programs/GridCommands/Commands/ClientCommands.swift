@@ -213,7 +213,7 @@ extension ClientState {
 
     /// The connection in one line, as `CLIENT LIST` has it; buffers that only Redis has are given as empty.
     func description(at now: WallTime, inputByteCount: Int, outputByteCount: Int = 0) -> String {
-        let table = configuration.dialect == .redis ? CommandTable.standard : .memcached
+        let table = CommandTable.of(configuration.dialect)
         let age = now.elapsed(since: connection.openedAt).components.seconds
         let idleTime = now.elapsed(since: self.now).components.seconds
         return """

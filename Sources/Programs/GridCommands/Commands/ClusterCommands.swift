@@ -35,12 +35,18 @@ extension CommandTable {
         try describeCluster(&client, as: .localID)
     }
 
+    static func tellShardID(
+        _ request: RESPRequest, _ client: inout ClientState
+    ) throws(CommandError) -> CommandOutcome {
+        try describeCluster(&client, as: .localShardID)
+    }
+
     private static func describeCluster(
         _ client: inout ClientState, as form: ClusterTopology.Form
     ) throws(CommandError) -> CommandOutcome {
         try requireCluster(client)
         if [.slots, .shards, .nodes].contains(form) {
-            client.followsRedirections = client.configuration.redirects
+            (client.isClusterClient, client.followsRedirections) = (true, client.configuration.redirects)
         }
         return .administer(.describeCluster(as: form))
     }

@@ -45,6 +45,14 @@ package struct CommandTable: Sendable {
         plainPlaces = (place(of: "get"), place(of: "set"), place(of: "setex"))
     }
 
+    static func of(_ dialect: ClientDialect) -> CommandTable {
+        switch dialect {
+        case .redis: .standard
+        case .memcached: .memcached
+        case .sentinel: SentinelCommands.table
+        }
+    }
+
     func place(of command: PlainRequest.Command) -> CommandPlace {
         switch command {
         case .get: plainPlaces.get

@@ -113,7 +113,8 @@ extension CommandTable {
     }
 
     private static func introduceServer(to client: inout ClientState) {
-        client.reply.beginMap(count: 7)
+        let (isSentinel, zone) = (client.configuration.dialect == .sentinel, client.configuration.zone)
+        client.reply.beginMap(count: 6 + (isSentinel ? 0 : 1) + (zone.isEmpty ? 0 : 1))
         client.reply.writeBulk("server")
         client.reply.writeBulk("redis")
         client.reply.writeBulk("version")
@@ -123,11 +124,17 @@ extension CommandTable {
         client.reply.writeBulk("id")
         client.reply.writeInteger(client.connection.id)
         client.reply.writeBulk("mode")
-        client.reply.writeBulk(client.configuration.isCluster ? "cluster" : "standalone")
-        client.reply.writeBulk("role")
-        client.reply.writeBulk("master")
+        client.reply.writeBulk(
+            isSentinel ? "sentinel" : client.configuration.isCluster ? "cluster" : "standalone")
+        if !isSentinel {
+            client.reply.writeBulk("role")
+            client.reply.writeBulk(client.configuration.isReplicaPort ? "replica" : "master")
+        }
         client.reply.writeBulk("modules")
         client.reply.beginArray(count: 0)
+        guard !zone.isEmpty else { return }
+        client.reply.writeBulk("availability_zone")
+        client.reply.writeBulk(zone)
     }
 }
 

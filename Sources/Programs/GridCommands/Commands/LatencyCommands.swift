@@ -1,3 +1,6 @@
+private import GridIdentity
+private import GridNode
+
 // LATENCY, with the one event `command`, and MONITOR.
 extension CommandTable {
     static func tellLatestLatency(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
@@ -40,6 +43,15 @@ extension CommandTable {
 
     /// `ROLE`: every node is a master without replicas, as in the topology of Redis Cluster.
     static func tellRole(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
+        if client.configuration.isReplicaPort, let master = client.facilities.replica?.clients.address {
+            client.reply.beginArray(count: 5)
+            client.reply.writeBulk("slave")
+            client.reply.writeBulk(master.host)
+            client.reply.writeInteger(Int64(master.port))
+            client.reply.writeBulk("connected")
+            client.reply.writeInteger(0)
+            return .replied
+        }
         client.reply.beginArray(count: 3)
         client.reply.writeBulk("master")
         client.reply.writeInteger(0)

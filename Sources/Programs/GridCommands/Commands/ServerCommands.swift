@@ -4,7 +4,8 @@ private import GridDeterminism
 // Commands about the server as a whole.
 extension CommandTable {
     static func info(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        .administer(.describe(sections: (1..<request.count).map { request.text(at: $0).lowercased() }))
+        let sections = (1..<request.count).map { request.text(at: $0).lowercased() }
+        return .administer(.describe(sections: sections, asReplica: client.configuration.isReplicaPort))
     }
 
     static func listSettings(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {

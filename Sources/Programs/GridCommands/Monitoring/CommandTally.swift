@@ -33,7 +33,7 @@ package final class CommandTally: Sendable {
 
     /// Begins to count; `clock` tells how long calls take, and without one they take no time.
     package init(for dialect: ClientDialect, clock: @escaping @Sendable () -> Instant = { .zero }) {
-        table = dialect == .redis ? .standard : .memcached
+        table = .of(dialect)
         self.clock = clock
         precondition(table.rows.count < rows.count, "\(table.rows.count) commands do not fit into the tally")
         latencies.withLock { [count = rows.count] in $0 = Array(repeating: nil, count: count) }

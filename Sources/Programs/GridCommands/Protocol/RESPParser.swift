@@ -45,7 +45,7 @@ package struct RESPParser: Sendable {
     private var discardedByteCount = 0
 
     package init(limits: RESPLimits = RESPLimits(), dialect: ClientDialect = .redis) {
-        self.dialect = dialect
+        self.dialect = dialect == .sentinel ? .redis : dialect
         self.limits = limits
     }
 

@@ -13,6 +13,7 @@ package final class ClientFacilities: Sendable {
     package let recorder: TrafficRecorder
     package let keyEvents: KeyEvents
     package let trackers = TrackerDirectory()
+    package let routing: ClientRouting
     let clock: MicrosecondClock
     let pause: ClientPause
     let supervision = Supervision()
@@ -20,7 +21,7 @@ package final class ClientFacilities: Sendable {
     let users: UserDirectory?
     /// The node, which knows what it can change together; without it, that is what is in one slot.
     let replica: Replica?
-    /// How many at this node would get a message to a channel.
+    /// How many subscribers in the cluster would get a message to a channel.
     let receiverCount: @Sendable (Topic) -> Int
     /// Keeps the random numbers of its clients apart from those of other nodes.
     let nodeSeed: UInt64
@@ -40,6 +41,7 @@ package final class ClientFacilities: Sendable {
         recorder = TrafficRecorder(supervision, replica: replica)
         keyEvents = KeyEvents(supervision)
         pause = ClientPause(supervision)
+        routing = ClientRouting(supervision)
     }
 
     /// From now on this node runs scripts on the keys whose primary it is, and sends those of its clients to their primaries.

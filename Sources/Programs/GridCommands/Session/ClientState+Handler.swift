@@ -9,7 +9,8 @@ extension ClientState {
             if configuration.dialect == .memcached {
                 return try memcachedHandler(of: request, for: &self)
             }
-            guard isRestricted else {
+            // The Sentinel port tells only addresses, so every user may use all of it.
+            guard isRestricted, configuration.dialect != .sentinel || user == nil else {
                 return try table.handler(of: request, noting: &latestCommand)
             }
             return try table.handler(of: request, for: &self)

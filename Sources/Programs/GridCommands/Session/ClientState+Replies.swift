@@ -5,7 +5,7 @@ extension ClientState {
     /// Writes why a command is not carried out.
     mutating func write(_ error: CommandError) {
         switch configuration.dialect {
-        case .redis: reply.writeError(error.message)
+        case .redis, .sentinel: reply.writeError(error.message)
         case .memcached: writeToMemcachedClient(error)
         }
     }
@@ -20,7 +20,7 @@ extension ClientState {
     /// Writes that something was done that has no other result.
     mutating func writeOkay() {
         switch configuration.dialect {
-        case .redis: reply.writeOkay()
+        case .redis, .sentinel: reply.writeOkay()
         case .memcached: if let binaryFrame { binaryFrame.writeSuccess(to: &reply) } else { writeLine("OK") }
         }
     }

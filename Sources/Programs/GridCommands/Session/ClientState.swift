@@ -23,7 +23,10 @@ struct ClientState: Sendable {
     var anonymousCommandCount = 0
     /// Until when the next request waits, because the client's host has been guessing passwords.
     var attemptDueAt: WallTime?
-    /// Whether it has asked who owns which keys, and is to be told when it asks the wrong node.
+    /// Whether it has asked who owns which keys.
+    var isClusterClient = false
+    var drainRedirection = DrainRedirection()
+    /// Whether it is to be told when it asks the wrong node.
     var followsRedirections = false
     /// The fingerprint of the placement by which it was told last.
     var placementOfRedirection: UInt64?
@@ -241,7 +244,7 @@ package struct ClientConnection: Hashable, Sendable {
     package let openedAt: WallTime
 
     /// The address of the client without its port.
-    var remoteHost: String {
+    package var remoteHost: String {
         String(remoteAddress[..<(remoteAddress.lastIndex(of: ":") ?? remoteAddress.endIndex)])
     }
 

@@ -271,6 +271,11 @@ package struct CommandSession: ~Copyable {
                 return nil
             }
             callBeganAt = tally.clock()
+            if !client.facilities.supervision.isIdle,
+                client.isSentAway(with: parser.request, in: table, isLast: parser.isDrained)
+            {
+                return nil
+            }
             if client.followsRedirections, parser.isDrained,
                 let outcome = table.redirection(of: parser.request, &client)
             {

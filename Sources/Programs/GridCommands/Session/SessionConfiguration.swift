@@ -17,12 +17,14 @@ package struct SessionConfiguration: Hashable, Sendable {
     package var outputHighWaterByteCount: Int
     /// The most bytes of values that one command may be answered with.
     package var maximumReplyByteCount: Int
-    /// How many keys `KEYS` looks at before it gives up.
-    package var maximumListedKeyCount: Int
     /// Whether clients of Redis Cluster are told which node owns which keys.
     package var isCluster: Bool
     /// Whether they get `MOVED` when what they were told has become out of date.
     package var redirects = false
+    /// Whether the client has come to the port at which the node calls itself a replica.
+    package var isReplicaPort = false
+    /// Empty when the node has none.
+    package var zone = ""
     /// How much CPU time the scripts of one command may take.
     package var scriptTimeLimitInMilliseconds: Int32 = Int32(CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS)
     /// The version of Redis that clients are told; some enable features by it.
@@ -34,7 +36,7 @@ package struct SessionConfiguration: Hashable, Sendable {
     package init(
         readLevel: ReadLevel = .one, writeConcern: WriteConcern = .one, defaultTimeToLive: Duration? = nil,
         limits: RESPLimits = RESPLimits(), outputHighWaterByteCount: Int = 1 << 20,
-        maximumReplyByteCount: Int = 512 << 20, maximumListedKeyCount: Int = 100_000, isCluster: Bool = false,
+        maximumReplyByteCount: Int = 512 << 20, isCluster: Bool = false,
         advertisedRedisVersion: String = "7.4.0"
     ) {
         precondition(
@@ -50,7 +52,6 @@ package struct SessionConfiguration: Hashable, Sendable {
         self.limits = limits
         self.outputHighWaterByteCount = outputHighWaterByteCount
         self.maximumReplyByteCount = maximumReplyByteCount
-        self.maximumListedKeyCount = maximumListedKeyCount
         self.isCluster = isCluster
         self.advertisedRedisVersion = advertisedRedisVersion
     }

@@ -56,22 +56,21 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case removeAllEntries
     /// The same after this time, unless another flush comes first; answered at once.
     case removeAllEntriesLater(Duration)
-    /// Give a message to everybody who listens, at any node; answered by ``AdministrativeAnswer/count(_:)``, those at other
-    /// nodes not included.
+    /// Give a message to everybody who listens, at any node; answered by ``AdministrativeAnswer/count(_:)``.
     case publish(ChannelMessage)
     /// The same for the messages of a script whose reply is written; answered by ``AdministrativeAnswer/silent``.
     case publishCommitted([ChannelMessage])
-    /// The channels that somebody listens to at this node; answered by ``AdministrativeAnswer/names(_:)``.
+    /// The channels that somebody listens to; answered by ``AdministrativeAnswer/names(_:)``.
     case listChannels(Topic.Kind, matching: GlobPattern?)
-    /// How many listen to each channel at this node; answered by ``AdministrativeAnswer/counts(_:)``.
+    /// How many listen to each channel; answered by ``AdministrativeAnswer/counts(_:)``.
     case countListeners([Topic])
-    /// How many patterns somebody listens to at this node; answered by ``AdministrativeAnswer/count(_:)``.
+    /// How many patterns somebody listens to; answered by ``AdministrativeAnswer/count(_:)``.
     case countPatterns
     /// Who owns which keys; answered by ``AdministrativeAnswer/cluster(_:as:)``.
     case describeCluster(as: ClusterTopology.Form)
     /// Statistics as the lines of `INFO`, for these sections in lower case, or the default ones when there are none;
     /// answered by ``AdministrativeAnswer/text(_:)``.
-    case describe(sections: [String])
+    case describe(sections: [String], asReplica: Bool = false)
     /// The figures that clients of memcached ask for; answered by ``AdministrativeAnswer/settings(_:)``.
     case listStatistics
     /// From now on count from zero in what is told of statistics; answered by ``AdministrativeAnswer/done``.

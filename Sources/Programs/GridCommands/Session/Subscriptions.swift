@@ -25,6 +25,8 @@ package struct Topic: Hashable, Sendable {
 package struct SubscriptionChange: Hashable, Sendable {
     package let topic: Topic
     package let isListening: Bool
+
+    package init(topic: Topic, isListening: Bool) { (self.topic, self.isListening) = (topic, isListening) }
 }
 
 /// What one client listens to.

@@ -8,6 +8,7 @@ final class Supervision: Sendable {
         case pause
         case keyEvents
         case recording
+        case drain
     }
 
     private let reasons = Atomic<UInt8>(0)

@@ -15,6 +15,16 @@ extension Setting {
             "resp.memcached_addr", \.resp.memcachedAddress, .optionalAddress,
             "Listen address for memcached clients; off disables it, and port 0 picks a free port."),
         Setting(
+            "resp.sentinel_addr", \.resp.sentinelAddress, .optionalAddress,
+            "Listen address for Redis Sentinel clients; off disables it, and port 0 picks a free port."),
+        Setting(
+            "resp.sentinel_names", \.resp.sentinelNames, .masterNames,
+            "Master names that Sentinel clients may ask for; use the same on all nodes."),
+        Setting(
+            "resp.replica_addr", \.resp.replicaAddress, .optionalAddress,
+            "Second listen address for Redis clients, where the node calls itself a replica, so that cluster "
+                + "clients can read in their zone; off disables it, and port 0 picks a free port."),
+        Setting(
             "resp.max_clients", \.resp.maximumClientCount, .count(in: 1...1_000_000),
             "Maximum client connections, subject to the open-file limit."),
         Setting(
@@ -44,7 +54,7 @@ extension Setting {
                 + "refreshes its slot map."),
         Setting(
             "resp.announce_addr", \.resp.announcedAddress, .optionalAddress,
-            "Address reported to Redis Cluster clients, for port mapping or certificates with names; off, port 0 "
+            "Address reported to Redis Cluster and Sentinel clients, for port mapping or certificates with names; off, port 0 "
                 + "or an empty host keep what resp.bind_addr gives."),
         Setting(
             "resp.tls.certificate_file", \.resp.certificateFile, .optionalPath,
@@ -73,8 +83,8 @@ extension Setting {
                 + "all subdomains, and health probes are exempt."),
         Setting(
             "http.drain_delay", \.http.drainDelay, .duration(in: .zero ... .seconds(60)),
-            "Time a stopping node keeps serving after /readyz turns 503, so load balancers notice; "
-                + "skipped without peers or an HTTP listener."),
+            "Time a stopping node keeps serving so that load balancers, Sentinel clients and cluster "
+                + "clients turn to other nodes; skipped without peers."),
         Setting(
             "http.h3.bind_addr", \.http.http3Address, .optionalAddress,
             "UDP listen address for HTTP/3; off disables it, and port 0 picks a free port."),

@@ -160,6 +160,17 @@ extension SettingKind where Value == [String] {
                     }
             }, maximumCount: maximumCount, format: \.self)
     }
+
+    /// Sentinel's messages separate names by spaces, and `INFO` by commas.
+    static var masterNames: SettingKind {
+        SettingKind(
+            listOf: "NAME",
+            .matching("a name of printable ASCII characters without spaces or commas, such as 'mymaster'") {
+                name in
+                !name.isEmpty
+                    && name.utf8.allSatisfy { (0x21...0x7E).contains($0) && $0 != UInt8(ascii: ",") }
+            }, maximumCount: 64, format: \.self)
+    }
 }
 
 extension SettingKind where Value: Equatable & Sendable {

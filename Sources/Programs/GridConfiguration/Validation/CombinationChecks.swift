@@ -69,15 +69,24 @@ struct CombinationChecks {
         }
     }
 
-    private mutating func checkPorts() {
-        let ports = [
-            (listeningSetting, configuration.network.bindAddress),
+    private var clientPorts: [(String, NodeAddress?)] {
+        [
             ("resp.bind_addr", configuration.resp.bindAddress),
             ("resp.memcached_addr", configuration.resp.memcachedAddress),
-            ("http.bind_addr", configuration.http.bindAddress),
+            ("resp.sentinel_addr", configuration.resp.sentinelAddress),
+            ("resp.replica_addr", configuration.resp.replicaAddress),
         ]
-        if configuration.resp.memcachedAddress != nil, configuration.resp.bindAddress == nil {
-            reject("resp.memcached_addr") { "\($0[0]) has no effect while resp.bind_addr is off" }
+    }
+
+    private mutating func checkPorts() {
+        let ports =
+            [(listeningSetting, configuration.network.bindAddress)] + clientPorts
+            + [("http.bind_addr", configuration.http.bindAddress)]
+        for (setting, address) in clientPorts where address != nil && configuration.resp.bindAddress == nil {
+            reject(setting) { "\($0[0]) has no effect while resp.bind_addr is off" }
+        }
+        if configuration.resp.sentinelAddress != nil, configuration.resp.sentinelNames.isEmpty {
+            reject("resp.sentinel_addr") { "\($0[0]) requires at least one name in resp.sentinel_names" }
         }
         if configuration.resp.isCluster, configuration.resp.bindAddress == nil,
             !configuration.resp.unixSocket.isEmpty
@@ -86,8 +95,10 @@ struct CombinationChecks {
                 "\($0[0]) requires resp.bind_addr, because cluster clients connect over TCP"
             }
         }
-        if configuration.resp.announcedAddress != nil, !configuration.resp.isCluster {
-            warn("resp.announce_addr") { "\($0[0]) has no effect while resp.cluster is false" }
+        if configuration.resp.announcedAddress != nil, !configuration.resp.isCluster,
+            configuration.resp.sentinelAddress == nil
+        {
+            warn("resp.announce_addr") { "\($0[0]) has no effect without resp.cluster or resp.sentinel_addr" }
         }
         for (index, port) in ports.enumerated() {
             guard let address = port.1, address.port != 0 else { continue }
@@ -149,10 +160,6 @@ struct CombinationChecks {
                     + "network is trusted"
             }
         }
-        let clientPorts = [
-            ("resp.bind_addr", configuration.resp.bindAddress),
-            ("resp.memcached_addr", configuration.resp.memcachedAddress),
-        ]
         for case (let setting, let address?) in clientPorts
         where !address.isLoopback && configuration.resp.usersFile.isEmpty
             && configuration.resp.authoritiesFile.isEmpty

@@ -17,6 +17,9 @@ final class Administration: Sendable {
     let boundAddress: NodeAddress
     let counters: ServerCounters
     let channels: ChannelHub
+    let reports: PeerReports
+    let exchange: ReportExchange
+    let sentinel: SentinelService
     let trackedKeys: TrackedKeys
     let directory: ClusterDirectory
     let facilities: ClientFacilities
@@ -35,7 +38,7 @@ final class Administration: Sendable {
     init(
         node: NodeDriver, configuration: RESPServerConfiguration, boundAddress: NodeAddress,
         counters: ServerCounters,
-        channels: ChannelHub, facilities: ClientFacilities
+        channels: ChannelHub, reports: PeerReports, facilities: ClientFacilities
     ) {
         self.node = node
         self.configuration = configuration
@@ -45,7 +48,10 @@ final class Administration: Sendable {
         self.facilities = facilities
         trackedKeys = TrackedKeys(of: node.replica, on: node.loops[0])
         flusher = Flusher(of: node)
-        directory = ClusterDirectory(of: node)
+        self.reports = reports
+        exchange = ReportExchange(of: node, channels, into: reports)
+        sentinel = SentinelService(names: configuration.sentinelNames, of: node, exchange)
+        directory = ClusterDirectory(of: node, exchange, usesTLS: configuration.usesTLS)
         rosters = node.planes.map {
             ConnectionRoster(
                 on: $0.loop, of: node.planes.count, within: node.bufferBudget, traffic: counters.addLoop())
@@ -60,16 +66,20 @@ final class Administration: Sendable {
         let loop = plane.loop
         switch request {
         case .publish(let message):
-            let count = channels.receiverCount(of: Topic(of: message))
+            let topic = Topic(of: message)
+            let count = channels.receiverCount(of: topic) + reports.receiverCount(of: topic)
             plane.publish([message]) { completion(.count(count)) }
         case .publishCommitted(let messages):
             plane.publish(messages) { completion(.silent) }
         case .listChannels(let kind, let pattern):
-            completion(.names(channels.channels(kind, matching: pattern)))
+            completion(.names(subscribedNames(kind).filter { pattern?.matches($0.span) ?? true }))
         case .countListeners(let topics):
-            completion(.counts(topics.map { .init(name: $0.name, count: channels.listenerCount(of: $0)) }))
+            let counts = topics.map {
+                channels.listenerCount(of: $0) + (listedReports?.listenerCount(of: $0) ?? 0)
+            }
+            completion(.counts(zip(topics, counts).map { .init(name: $0.name, count: $1) }))
         case .countPatterns:
-            completion(.count(channels.patternCount))
+            completion(.count(subscribedNames(.pattern).count))
         case .removeAllEntries:
             completion(flusher.flush())
         case .removeAllEntriesLater(let delay):
@@ -131,10 +141,13 @@ final class Administration: Sendable {
             directory.findTopology(on: plane) { topology in
                 completion(topology.map { .cluster($0, as: form) } ?? .failed(.notReady))
             }
-        case .describe(let sections):
+        case .describe(let sections, let asReplica):
             addPlanes(from: 0, to: DataPlaneStatistics()) { planes in
                 self.finish(on: loop) {
-                    completion(.text(ServerReport(self.snapshot(planes: planes)).text(ofSections: sections)))
+                    var snapshot = self.snapshot(planes: planes)
+                    snapshot.zone = self.configuration.session.zone
+                    if asReplica { snapshot.master = self.node.replica.clients.address }
+                    completion(.text(ServerReport(snapshot).text(ofSections: sections)))
                 }
             }
         case .resetStatistics:
@@ -145,6 +158,13 @@ final class Administration: Sendable {
             let flushes = AdministrativeAnswer.Setting(name: "cmd_flush", value: "\(flusher.count)")
             completion(.settings(snapshot(planes: DataPlaneStatistics()).memcachedStatistics + [flushes]))
         }
+    }
+
+    /// Those that `PUBSUB` includes; clients of Redis Cluster ask every master and add up the answers themselves.
+    private var listedReports: PeerReports? { configuration.session.isCluster ? nil : reports }
+
+    private func subscribedNames(_ kind: Topic.Kind) -> Set<[UInt8]> {
+        Set(channels.channels(kind)).union(listedReports?.names(kind) ?? [])
     }
 
     /// Runs the end of something on the loop of whoever asked.

@@ -18,10 +18,14 @@ final class ClusterDirectory: Sendable {
     }
 
     private let node: NodeDriver
+    private let exchange: ReportExchange
+    private let usesTLS: Bool
     private let book = Locked(AddressBook())
     private let latest = Locked<Snapshot?>(nil)
 
-    init(of node: NodeDriver) { self.node = node }
+    init(of node: NodeDriver, _ exchange: ReportExchange, usesTLS: Bool) {
+        (self.node, self.exchange, self.usesTLS) = (node, exchange, usesTLS)
+    }
 
     /// From now on learns the addresses of members before a client asks.
     func start() {
@@ -46,16 +50,21 @@ final class ClusterDirectory: Sendable {
         let (table, book) = (ownership.table, book.withLock { $0 })
         let local = table.members[Int(localIndex)].id
         let suspects = node.overview.members.filter { $0.state != .alive }.map(\.id)
+        let statuses = exchange.statuses
         let served = table.members.compactMap { member -> ServingMember? in
-            let known = suspects.contains(member.id) ? nil : book.address(of: member.id)
-            return (member.id == local ? localAddress : known).map {
-                ServingMember(node: member.id, address: $0)
-            }
+            let status = statuses[member.id]
+            let known = suspects.contains(member.id) ? nil : status?.address ?? book.address(of: member.id)
+            guard let address = member.id == local ? localAddress : known else { return nil }
+            var serving = ServingMember(node: member.id, address: address)
+            (serving.replicaPort, serving.isDraining) = (
+                status?.replicaPort ?? 0, status?.isDraining ?? false
+            )
+            return serving
         }
         if let known = latest.withLock({ $0 }), known.placement == table.fingerprint, known.served == served {
             return known.topology
         }
-        let topology = ClusterTopology(table, served: served, local: local)
+        let topology = ClusterTopology(table, served: served, local: local, usesTLS: usesTLS)
         latest.withLock { $0 = Snapshot(placement: table.fingerprint, served: served, topology: topology) }
         return topology
     }

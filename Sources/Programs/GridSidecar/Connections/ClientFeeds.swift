@@ -5,6 +5,8 @@ struct ClientFeeds {
     typealias Push = @Sendable (inout CommandSession) -> Void
 
     let id: Int64
+    /// The host of a client of the Sentinel port, whose channels are not those of the cluster.
+    let sentinelHost: String?
     let administration: Administration
     /// Has the client's session write something; it is called on any thread.
     let deliver: @Sendable (@escaping Push) -> Void
@@ -15,10 +17,17 @@ struct ClientFeeds {
         }
     }
 
-    func resubscribe(_ changes: [SubscriptionChange]) {
-        administration.channels.apply(changes, of: id) { [deliver] message, pattern in
+    /// Returns the topics that the other members have to hear of.
+    func resubscribe(_ changes: [SubscriptionChange]) -> [Topic] {
+        let receiver: ChannelHub.Receiver = { [deliver] message, pattern in
             deliver { $0.push(message, matching: pattern) }
         }
+        if let sentinelHost {
+            administration.sentinel.apply(changes, of: id, at: sentinelHost, receiver)
+            return []
+        }
+        administration.channels.apply(changes, of: id, receiver)
+        return changes.map(\.topic)
     }
 
     func monitor() {
@@ -27,7 +36,7 @@ struct ClientFeeds {
 
     /// Ends all of it, with the changes that end the client's subscriptions.
     func close(after changes: [SubscriptionChange]) {
-        if !changes.isEmpty { resubscribe(changes) }
+        if !changes.isEmpty { administration.exchange.announce(resubscribe(changes)) }
         administration.facilities.trackers[id] = nil
         administration.facilities.monitor.remove(id)
     }

@@ -27,6 +27,7 @@ final class ConnectionRoster: @unchecked Sendable {
     private let loopCount: Int
     private let redisTally = CommandTally(for: .redis) { SystemClock().monotonic }
     private let memcachedTally = CommandTally(for: .memcached) { SystemClock().monotonic }
+    private let sentinelTally = CommandTally(for: .sentinel)
     private var connections: [Int64: RESPConnection] = [:]
     private var timer: LoopTimer?
     private var audit: ReplicationAudit?
@@ -48,6 +49,7 @@ final class ConnectionRoster: @unchecked Sendable {
         switch dialect {
         case .redis: redisTally
         case .memcached: memcachedTally
+        case .sentinel: sentinelTally
         }
     }
 
@@ -109,6 +111,15 @@ final class ConnectionRoster: @unchecked Sendable {
         pauseTimer?.close()
         pauseTimer = nil
         resumesAt = .distantFuture
+    }
+
+    /// From when the node `isClosing`, closes each connection that is between two requests.
+    func dismissAll(when isClosing: @escaping @Sendable () -> Bool) {
+        if isClosing() {
+            for connection in Array(connections.values) { connection.dismiss() }
+        }
+        // It ends with the loop.
+        _ = loop.schedule(after: .milliseconds(5)) { [self] in if $0 { dismissAll(when: isClosing) } }
     }
 
     func connection(withID id: Int64) -> RESPConnection? { connections[id] }

@@ -51,6 +51,10 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     @safe @exclusivity(unchecked) private var tracking: ClientTracking?
     /// There is one while a command is blocked.
     @safe @exclusivity(unchecked) private var vigil: KeyVigil?
+    private let sentinelHost: String?
+    /// The topics whose subscribers have changed; the confirmations wait until the other members count them.
+    @safe @exclusivity(unchecked) private var unannounced: [Topic] = []
+    @safe @exclusivity(unchecked) private var isAnnouncing = false
     private var isMonitoring = false
     /// Whether the client asked for its own end.
     private var endsAfterReply = false
@@ -89,6 +93,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         counters: ServerCounters, onOccurrence: @escaping @Sendable (ServerOccurrence) -> Void
     ) {
         self.roster = roster
+        sentinelHost = configuration.session.dialect == .sentinel ? client.remoteHost : nil
         budget = roster.budget
         self.stream = stream
         self.plane = plane
@@ -179,6 +184,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         roster.turns.remove(claim)
         roster.remove(self)
         feeds.close(after: session.stopListening())
+        if !unannounced.isEmpty { administration.exchange.announce(unannounced) }
         tracking.take()?.end()
         vigil.take()?.end()
         countCommands()
@@ -230,6 +236,16 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         if clientID == id { endsAfterReply = true } else { cutOff() }
     }
 
+    /// Ends the connection of a node that leaves, unless the client is within a request or waits for a reply.
+    ///
+    /// A pool then finds it closed before it sends a request that would be lost.
+    func dismiss() {
+        guard sentinelHost == nil, !isClosed, !isAdvancing, !isAnnouncing, !session.hasRequestsUnderWay,
+            !session.isWithinCommand, session.bufferedByteCount == 0
+        else { return }
+        end()
+    }
+
     private func cutOff() {
         guard !isClosed else { return }
         stream.close()
@@ -243,6 +259,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private func advance() {
         // A request that is answered at once resumes the session within the loop below, which then goes on.
         guard !isAdvancing else { return }
+        guard !isAnnouncing else { return adjustReading() }
         isAdvancing = true
         defer { if !session.wokenOutboxes.isEmpty { wakeOutboxes() } }
         followBudget()
@@ -258,7 +275,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             case .performAll(let requests): performAll(requests, at: now)
             case .dispatch: dispatch(at: now)
             case .survey(let survey): perform(survey)
-            case .resubscribe(let changes): feeds.resubscribe(changes)
+            case .resubscribe(let changes): unannounced += feeds.resubscribe(changes)
             case .track(let keys): track(keys, at: now)
             case .monitor:
                 isMonitoring = true
@@ -279,11 +296,23 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         isAdvancing = false
         guard !endsAfterReply else { return end() }
         if session.slice.isOver, !exchange(&hasYielded, with: true) { roster.yielded.append(self) }
-        if !session.gathersOutput, !administration.lines.isStirring || !awaitsBlockedClients() {
+        if !unannounced.isEmpty {
+            announceSubscriptions()
+        } else if !session.gathersOutput, !administration.lines.isStirring || !awaitsBlockedClients() {
             deliverOutput()
         }
         adjustReading()
         countCommands()
+    }
+
+    private func announceSubscriptions() {
+        isAnnouncing = true
+        administration.exchange.announce(exchange(&unannounced, with: [])) { [self, loop = plane.loop] in
+            loop.submit {
+                self.isAnnouncing = false
+                if !self.isClosed { self.advance() }
+            }
+        }
     }
 
     private func wakeOutboxes() {
@@ -409,7 +438,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     }
 
     private var feeds: ClientFeeds {
-        ClientFeeds(id: id, administration: administration) { [self] push in
+        ClientFeeds(id: id, sentinelHost: sentinelHost, administration: administration) { [self] push in
             plane.loop.submit { self.deliver(push) }
         }
     }
@@ -445,7 +474,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         guard !isClosed else { return }
         push(&session)
         guard backlog.admitsMessage() else { return cutOff() }
-        if !isAdvancing { deliverOutput() }
+        if !isAdvancing, !isAnnouncing { deliverOutput() }
     }
 
     private func administer(_ request: AdministrativeRequest) {
@@ -480,7 +509,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let isBehind =
             isAwaitingDrain
             ? backlog.exceedsLimit(waitingByteCount: session.bufferedByteCount)
-            : session.isThrottled || hasYielded
+            : session.isThrottled || hasYielded || isAnnouncing
                 ? session.bufferedByteCount > 0
                 : (session.isAwaitingAnswer || session.isPostponed)
                     && session.bufferedByteCount > inputHighWaterByteCount

@@ -56,13 +56,25 @@ final class ChannelHub: Sendable {
         }
     }
 
-    /// The channels that somebody listens to by their names, those that match `pattern`.
-    func channels(_ kind: Topic.Kind, matching pattern: GlobPattern? = nil) -> [[UInt8]] {
-        let names = state.withLock { state in state.channels.keys.filter { $0.kind == kind }.map(\.name) }
-        return names.filter { pattern?.matches($0.span) ?? true }
+    /// The channels or patterns of a kind that somebody listens to.
+    func channels(_ kind: Topic.Kind) -> [[UInt8]] {
+        state.withLock { state in
+            kind == .pattern
+                ? state.patterns.keys.map(\.bytes)
+                : state.channels.keys.filter { $0.kind == kind }.map(\.name)
+        }
     }
 
-    func listenerCount(of channel: Topic) -> Int { state.withLock { $0.channels[channel]?.count ?? 0 } }
+    var topics: Set<Topic> {
+        state.withLock { Set($0.channels.keys).union($0.patterns.keys.map { Topic(.pattern, $0.bytes) }) }
+    }
+
+    func listenerCount(of topic: Topic) -> Int {
+        state.withLock {
+            (topic.kind == .pattern ? $0.patterns[GlobPattern(topic.name)] : $0.channels[topic])?.count
+        }
+            ?? 0
+    }
 
     var patternCount: Int { state.withLock { $0.patterns.count } }
 }

@@ -74,7 +74,7 @@ final class KeyEventPublisher: Sendable {
         let topology = topology()
         for (slot, message) in messages {
             // Clients of Redis Cluster subscribe at every master, so only that of the key tells them.
-            let master = topology.map { $0.remoteMaster(of: slot) ?? node.identity.node }
+            let master = topology.map { $0.remoteMaster(of: slot)?.node ?? node.identity.node }
             node.planes[0].publish(message, to: master)
         }
     }

@@ -50,9 +50,7 @@ struct ServerReport {
             Section(title: "Memory", lines: memoryLines),
             Section(title: "Persistence", lines: persistenceLines),
             Section(title: "Stats", lines: statisticsLines),
-            Section(
-                title: "Replication",
-                lines: [("role", "master"), ("connected_slaves", 0), ("master_repl_offset", 0)]),
+            Section(title: "Replication", lines: roleLines),
             Section(title: "CPU", lines: processorLines),
             Section(title: "Commandstats", isUsual: false, lines: commandLines),
             Section(title: "Errorstats", lines: errorLines),
@@ -72,13 +70,31 @@ struct ServerReport {
             ("redis_mode", snapshot.isCluster ? "cluster" : "standalone"),
             ("server_name", "gridcache"),
             ("gridcache_version", programVersion),
+            ("server_mode", snapshot.isCluster ? "cluster" : "standalone"),
+            // Redisson derives the width of a C `long` in scripts from it.
+            ("os", ProcessUsage.operatingSystem),
             ("arch_bits", Int.bitWidth),
             ("process_id", snapshot.process.processID),
-            ("run_id", ClusterTopology.id(of: snapshot.identity.node)),
+            ("run_id", ClusterTopology.runID(of: snapshot.identity.node)),
             ("tcp_port", snapshot.boundAddress.port),
             ("server_time_usec", snapshot.wall.milliseconds * 1_000),
             ("uptime_in_seconds", seconds),
             ("uptime_in_days", seconds / 86_400),
+        ] + (snapshot.zone.isEmpty ? [] : [("availability_zone", snapshot.zone)])
+    }
+
+    private var roleLines: [Line] {
+        let role: [Line] =
+            snapshot.master.map { master in
+                [
+                    ("role", "slave"), ("master_host", master.host), ("master_port", master.port),
+                    ("master_link_status", "up"), ("master_sync_in_progress", 0), ("slave_repl_offset", 0),
+                    ("slave_read_only", 0),
+                ]
+            } ?? [("role", "master")]
+        return role + [
+            ("connected_slaves", 0), ("master_failover_state", "no-failover"),
+            ("master_replid", ClusterTopology.runID(of: snapshot.identity.node)), ("master_repl_offset", 0),
         ]
     }
 
@@ -130,6 +146,7 @@ struct ServerReport {
     private var persistenceLines: [Line] {
         [
             ("loading", snapshot.overview.isReady ? 0 : 1),
+            ("async_loading", 0),
             ("rdb_bgsave_in_progress", snapshot.snapshots.isSaving ? 1 : 0),
             ("rdb_last_save_time", (snapshot.snapshots.completedAt?.milliseconds ?? 0) / 1_000),
             ("rdb_last_bgsave_status", snapshot.snapshots.problem == nil ? "ok" : "err"), ("aof_enabled", 0),

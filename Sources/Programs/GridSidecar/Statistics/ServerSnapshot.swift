@@ -45,4 +45,7 @@ struct ServerSnapshot: Sendable {
     var percentiles = Percentile.standard
     var overview: NodeOverview
     var snapshots = SnapshotStatistics()
+    var zone = ""
+    /// The node's main port, for a client of its replica port.
+    var master: NodeAddress?
 }

@@ -13,6 +13,18 @@ package struct ProcessUsage: Hashable, Sendable {
     /// Processor time spent in the kernel for it.
     package let systemTime: Duration
 
+    /// The name and release of the kernel, and the architecture, as `uname -srm` prints them.
+    package static let operatingSystem: String = {
+        var name = uv_utsname_t()
+        // The call writes to the variable, whose fields end with a zero byte.
+        _ = unsafe uv_os_uname(&name)
+        return [name.sysname, name.release, name.machine].map { field in
+            unsafe withUnsafeBytes(of: field) {
+                unsafe String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
+            }
+        }.joined(separator: " ")
+    }()
+
     /// Asks the system.
     package static var current: ProcessUsage {
         var residentByteCount = 0

@@ -1,0 +1,87 @@
+private import GridCollections
+package import GridIdentity
+package import GridWire
+
+/// What a member tells another one about its service of Redis clients, whenever that changes.
+package struct ClientReport: Hashable, Sendable {
+    package struct Status: Hashable, Sendable {
+        /// Where clients reach it; `nil` with a Unix socket only.
+        package var address: NodeAddress?
+        /// Its further ports at the same host; 0 for one that it does not have.
+        package var sentinelPort: UInt16 = 0
+        package var replicaPort: UInt16 = 0
+        package var isReady = false
+        /// Whether it is about to leave, and sends its clients away.
+        package var isDraining = false
+
+        package init() {}
+    }
+
+    /// How many of its clients subscribe to something now.
+    package struct SubscriberCount: Hashable, Sendable {
+        /// 0 for a channel, 1 for a pattern and 2 for a shard channel.
+        package let kind: UInt8
+        package let name: [UInt8]
+        package let count: Int
+
+        package init(kind: UInt8, name: [UInt8], count: Int) {
+            (self.kind, self.name, self.count) = (kind, name, count)
+        }
+    }
+
+    package static let maximumCount = 4_096
+
+    package let sender: NodeID
+    /// It rises with each report of the sender, so that one which has been overtaken is ignored.
+    package let number: UInt64
+    package let status: Status
+    /// Whether the counts of earlier reports are void.
+    package var startsOver = false
+    /// Whether the sender knows nothing of the receiver, which then has to start over.
+    package var asksForAll = false
+    package var counts: [SubscriberCount] = []
+
+    package init(sender: NodeID, number: UInt64, status: Status) {
+        (self.sender, self.number, self.status) = (sender, number, status)
+    }
+}
+
+extension WireWriter {
+    package mutating func write(_ report: ClientReport) {
+        let status = report.status
+        let flags = [
+            report.startsOver, report.asksForAll, status.isReady, status.isDraining, status.address != nil,
+        ]
+        write(report.sender)
+        write(report.number)
+        write(flags.reversed().reduce(UInt8(0)) { $0 << 1 | ($1 ? 1 : 0) })
+        if let address = status.address { write(address) }
+        write(status.sentinelPort)
+        write(status.replicaPort)
+        writeCount(report.counts.count)
+        for entry in report.counts {
+            write(entry.kind)
+            writeCountedBytes(entry.name.span)
+            writeCount(entry.count)
+        }
+    }
+}
+
+extension WireReader {
+    package mutating func readClientReport() throws(WireError) -> ClientReport {
+        let (sender, number, flags) = (try readNodeID(), try readUInt64(), try readUInt8())
+        var status = ClientReport.Status()
+        (status.isReady, status.isDraining) = (flags & 4 != 0, flags & 8 != 0)
+        if flags & 16 != 0 { status.address = try readNodeAddress() }
+        (status.sentinelPort, status.replicaPort) = (try readUInt16(), try readUInt16())
+        var report = ClientReport(sender: sender, number: number, status: status)
+        (report.startsOver, report.asksForAll) = (flags & 1 != 0, flags & 2 != 0)
+        for _ in 0..<(try readCount(of: "subscriber counts", maximum: ClientReport.maximumCount)) {
+            let kind = try readUInt8()
+            let name = [UInt8](copying: try readCountedBytes("channel", maximum: Int(UInt32.max)))
+            let count = try readCount(of: "subscribers", maximum: Int(UInt32.max))
+            report.counts.append(ClientReport.SubscriberCount(kind: kind, name: name, count: count))
+        }
+        return report
+    }
+}

@@ -1,0 +1,133 @@
+import GridCollections
+import GridCommands
+import GridDriver
+import GridIdentity
+import GridLink
+import GridMembership
+import GridNode
+import GridPlacement
+import GridReplication
+import GridRuntime
+
+/// Tells the other members this node's status and its numbers of subscribers, and takes theirs; from any thread.
+///
+/// It works on the node's first loop.
+final class ReportExchange: @unchecked Sendable {
+    // `@unchecked Sendable`: the variables are used on the first loop only.
+
+    private static let retryInterval = Duration.seconds(1)
+
+    private let node: NodeDriver
+    private let hub: ChannelHub
+    private let reports: PeerReports
+    private let local = Locked(ClientReport.Status())
+    private var queue = ReportQueue()
+    private var waiters = Queue<(version: UInt64, completion: @Sendable () -> Void)>()
+    private var onChange: @Sendable () -> Void = {}
+    private var isSendingDue = false
+    private var isRetryDue = false
+
+    private var plane: PlaneDriver { node.planes[0] }
+
+    /// `reports` gets what the others tell.
+    init(of node: NodeDriver, _ hub: ChannelHub, into reports: PeerReports) {
+        (self.node, self.hub, self.reports) = (node, hub, reports)
+    }
+
+    /// The members that have reported and are not suspected, and this node.
+    var statuses: [NodeID: ClientReport.Status] {
+        let alive = Set(node.overview.members.lazy.filter { $0.state == .alive }.map(\.id))
+        var statuses = reports.statuses.filter { alive.contains($0.key) }
+        statuses[localID] = status
+        return statuses
+    }
+
+    var status: ClientReport.Status { local.withLock { $0 } }
+
+    /// It changes when the node renews its epoch.
+    var localID: NodeID {
+        let ownership = node.replica.ownership
+        return ownership.localIndex.map { ownership.table.members[Int($0)].id } ?? node.identity.node
+    }
+
+    /// Begins to report; `onChange` runs on the first loop whenever ``statuses`` may have changed.
+    func start(with status: ClientReport.Status, onChange: @escaping @Sendable () -> Void) {
+        local.withLock { $0 = status }
+        plane.loop.submit { self.onChange = onChange }
+        node.replica.clients.observeReports { [weak self] in self?.receive($0) }
+        node.observeOverview { [weak self] in self?.followMembers() }
+        followMembers()
+    }
+
+    /// `completion` runs on any thread, when the other members know the present numbers of subscribers of these topics.
+    func announce(_ topics: [Topic], _ completion: @escaping @Sendable () -> Void = {}) {
+        let isTaken = plane.loop.submit { [self] in
+            queue.noteChange(of: topics)
+            waiters.append((queue.version, completion))
+            sendSoon()
+        }
+        if !isTaken { completion() }
+    }
+
+    /// The same for the news that this node is about to leave.
+    func announceDraining(_ completion: @escaping @Sendable () -> Void) {
+        local.withLock { $0.isDraining = true }
+        announce([]) { [self] in
+            plane.loop.submit { self.onChange() }
+            completion()
+        }
+    }
+
+    private func receive(_ report: ClientReport) {
+        guard reports.receive(report) || report.asksForAll else { return }
+        plane.loop.submit { [self] in
+            if report.asksForAll { queue.startOver(with: report.sender) }
+            sendSoon()
+            onChange()
+        }
+    }
+
+    private func followMembers() {
+        plane.loop.submit { [self] in
+            let overview = node.overview
+            let live = Set(overview.members.lazy.filter(\.state.isLive).map(\.id))
+            let peers = live.intersection(node.replica.ownership.peers)
+            queue.setPeers(peers)
+            reports.keep(peers)
+            let isReady = overview.isReady && overview.awaitedMemberCount == 0
+            if local.withLock({ exchange(&$0.isReady, with: isReady) }) != isReady { queue.noteChange() }
+            sendSoon()
+            onChange()
+        }
+    }
+
+    private func sendSoon() {
+        guard !exchange(&isSendingDue, with: true) else { return }
+        plane.loop.runAtIterationEnd { [self] in
+            isSendingDue = false
+            send()
+        }
+    }
+
+    private func send() {
+        for (member, report) in queue.takeDue(from: localID, status, hub) {
+            plane.perform(.member(member, .clientReport(report))) { [self] result in
+                // A failure counts as silence.
+                let answer = (try? result.get())?.answer
+                queue.end(with: member, answer == nil ? .silent : answer == .adopted ? .taken : .unwanted)
+                sendSoon()
+            }
+        }
+        let version = queue.confirmedVersion
+        while let first = waiters.elements.first, first.version <= version {
+            waiters.popFirst()?.completion()
+        }
+        guard queue.needsRetry, !exchange(&isRetryDue, with: true) else { return }
+        _ = plane.loop.schedule(after: Self.retryInterval) { [self] isDue in
+            guard isDue else { return }
+            isRetryDue = false
+            queue.retry()
+            sendSoon()
+        }
+    }
+}

@@ -1,0 +1,105 @@
+import GridCommands
+import GridIdentity
+import GridReplication
+
+/// What each other member has yet to hear about this node's status and subscribers.
+///
+/// One report at a time is under way to a member, so changes that come meanwhile share the next one. A member that has been silent is
+/// not waited for, and gets everything anew.
+struct ReportQueue {
+    enum Outcome {
+        case taken
+        /// The member serves no Redis clients, or is of an older release. It gets no more until it asks.
+        case unwanted
+        case silent
+    }
+
+    private struct Peer {
+        var topics: Set<Topic> = []
+        var startsOver = true
+        var asksForAll = true
+        var isDue = true
+        var latest = Outcome.taken
+        /// Whether it gets nothing until ``retry()``.
+        var isResting = false
+        /// The ``version`` that the report under way completes, or that the member has if it does not complete one.
+        var sentVersion: UInt64?
+        var confirmedVersion: UInt64 = 0
+    }
+
+    private static let maximumByteCount = 256 << 10
+
+    /// It rises with each change.
+    private(set) var version: UInt64 = 1
+
+    private var peers: [NodeID: Peer] = [:]
+    private var number: UInt64 = 0
+
+    /// The latest version that all members have, of those that take reports.
+    var confirmedVersion: UInt64 {
+        peers.values.lazy.filter { $0.latest == .taken }.map(\.confirmedVersion).min() ?? version
+    }
+
+    var needsRetry: Bool { peers.values.contains(where: \.isResting) }
+
+    mutating func setPeers(_ members: Set<NodeID>) {
+        peers = Dictionary(uniqueKeysWithValues: members.map { ($0, peers[$0] ?? Peer()) })
+    }
+
+    /// The status has changed, or the number of subscribers of these topics.
+    mutating func noteChange(of topics: [Topic] = []) {
+        version += 1
+        for index in peers.indices where peers.values[index].latest != .unwanted {
+            peers.values[index].isDue = true
+            if !peers.values[index].startsOver { peers.values[index].topics.formUnion(topics) }
+        }
+    }
+
+    /// A member has asked for everything.
+    mutating func startOver(with member: NodeID) {
+        guard var peer = peers[member] else { return }
+        (peer.startsOver, peer.isDue, peer.latest, peer.isResting) = (true, true, .taken, false)
+        peers[member] = peer
+    }
+
+    mutating func retry() { for index in peers.indices { peers.values[index].isResting = false } }
+
+    /// The reports to send now; ``end(with:_:)`` has to follow for each.
+    mutating func takeDue(from sender: NodeID, _ status: ClientReport.Status, _ hub: ChannelHub)
+        -> [(member: NodeID, report: ClientReport)]
+    {
+        let due = peers.filter { $1.isDue && $1.sentVersion == nil && !$1.isResting }.map(\.key)
+        return due.compactMap { member in
+            guard var peer = peers.removeValue(forKey: member) else { return nil }
+            number += 1
+            var report = ClientReport(sender: sender, number: number, status: status)
+            (report.startsOver, report.asksForAll) = (peer.startsOver, peer.asksForAll)
+            if peer.startsOver { peer.topics = hub.topics }
+            var byteCount = 0
+            let topics = Array(peer.topics.prefix(ClientReport.maximumCount))
+            for topic in topics where byteCount < Self.maximumByteCount {
+                peer.topics.remove(topic)
+                report.counts.append(topic.reporting(hub.listenerCount(of: topic)))
+                byteCount += topic.name.count
+            }
+            (peer.startsOver, peer.isDue) = (false, !peer.topics.isEmpty)
+            peer.sentVersion = peer.isDue ? peer.confirmedVersion : version
+            peers[member] = peer
+            return (member, report)
+        }
+    }
+
+    mutating func end(with member: NodeID, _ outcome: Outcome) {
+        guard var peer = peers.removeValue(forKey: member) else { return }
+        defer { peers[member] = peer }
+        guard let sentVersion = peer.sentVersion.take() else { return }
+        switch outcome {
+        case .taken: (peer.confirmedVersion, peer.asksForAll) = (sentVersion, false)
+        // It has asked meanwhile, so it has begun to serve clients.
+        case .unwanted where peer.startsOver: return
+        case .unwanted: (peer.topics, peer.isDue) = ([], false)
+        case .silent: (peer.topics, peer.startsOver, peer.isDue, peer.isResting) = ([], true, true, true)
+        }
+        peer.latest = outcome
+    }
+}
