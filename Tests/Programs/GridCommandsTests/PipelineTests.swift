@@ -36,6 +36,27 @@ struct PipelineTests {
         #expect(harness.keysUnderWay == ["a", "a", "b", "c", "d"])
     }
 
+    @Test("A postponed change is offered again before the next one of its key")
+    func postponedChange() {
+        harness.pipeline(["INCR a", "SET a 7", "GET a"])
+        harness.failures = [("a", .postponed(RequestSize(byteCount: 0)))]
+        harness.answerDispatched(at: 0)
+        harness.failures = []
+
+        #expect(harness.wait(.zero) + harness.drain() == ":1\r\n+OK\r\n$1\r\n7\r\n")
+    }
+
+    @Test("A session whose time slice is over takes no more requests until it gets another")
+    func yielding() {
+        let harness = SessionHarness()
+        harness.session.slice = TimeSlice { SessionHarness.start + .milliseconds(3) }
+
+        let first = harness.send(Array("PING\r\nPING\r\n".utf8))
+        harness.session.slice.renew()
+
+        #expect([String(decoding: first, as: UTF8.self), harness.wait(.zero)] == ["+PONG\r\n", "+PONG\r\n"])
+    }
+
     @Test("A postponed read is offered again with its size, and its reply keeps its place")
     func postponed() {
         harness.pipeline(["GET a", "SET a 1"])

@@ -20,6 +20,8 @@ struct RequestBatchServer: ~Copyable {
 
     /// From so many bytes of replies on the rest is declined: one more reply then still fits into a message.
     private static let maximumByteCount = 704 << 10
+    /// Once an event has lasted so long, the clock is read for every request and not for every group.
+    private static let slowNanoseconds: UInt64 = 10_000_000
 
     private let executor: Executor
     private let postponement: RequestPostponement
@@ -31,6 +33,8 @@ struct RequestBatchServer: ~Copyable {
     /// Those of this node's lineage, from before the store is looked at.
     private var marks: [Lineage.Mark] = []
     private var hasToldMarks = false
+    /// From when the rest of the batch is postponed, in nanoseconds of the monotonic clock.
+    private var lateAt: UInt64 = 0
     private var isLate = false
     /// The length of the latest reply to a request that was no plain read; the next one is taken to be like it.
     private var decidedByteCount = 0
@@ -57,11 +61,10 @@ struct RequestBatchServer: ~Copyable {
         // A damaged batch may have left some.
         if !polled.items.isEmpty { polled.removeAll() }
         (marks, hasToldMarks) = (replica.kinship.marks, false)
+        lateAt = postponement.lateTime(of: message, at: now)
         while count > 0 {
             // The requests before may have been costly, in this message or in others that came with it.
-            let spent = max(clock(), now.instant).nanoseconds &- now.instant.nanoseconds
-            isLate = postponement.isLate(
-                message, at: WallTime(milliseconds: now.wall.milliseconds &+ spent / 1_000_000))
+            let isSlow = readClock() > now.instant.nanoseconds &+ Self.slowNanoseconds
             let groupCount = min(count, PrefetchGroup.count)
             var ahead = keys
             for index in 0..<groupCount {
@@ -69,6 +72,7 @@ struct RequestBatchServer: ~Copyable {
             }
             fingerprints.prefetch(first: groupCount, in: replica.store)
             for index in 0..<groupCount {
+                if _slowPath(isSlow) { readClock() }
                 try serve(
                     try keys.readBatchedKey(), fingerprints[index], &reader, updatingWith: authority,
                     from: message.link, over: &rpc, at: now.wall)
@@ -94,7 +98,8 @@ struct RequestBatchServer: ~Copyable {
         recovery: (_ index: Int) -> Authority.Recovery?
     ) {
         _ = replica.clock.stamp(at: now.wall)
-        isLate = postponement.isLate(batch.message, at: now.wall)
+        lateAt = postponement.lateTime(of: batch.message, at: now)
+        readClock()
         let (keys, fields, earlier) = (polled.keys, polled.fields, batch.replies)
         var (reader, copiedCount) = (WireReader(fields.span), 0)
         replies.removeAll()
@@ -116,6 +121,13 @@ struct RequestBatchServer: ~Copyable {
         }
         replies.writeBytes(earlier.span.extracting(droppingFirst: copiedCount))
         reply(to: batch.message, over: &rpc, at: now)
+    }
+
+    @discardableResult
+    private mutating func readClock() -> UInt64 {
+        let time = clock().nanoseconds
+        isLate = time >= lateAt
+        return time
     }
 
     @inline(__always)
@@ -147,7 +159,6 @@ struct RequestBatchServer: ~Copyable {
         var task: RequestBatch.Task = try reader.readTag("batched request")
         var isWelcome = replies.count < Self.maximumByteCount && !key.isEmpty
         var (isAnswered, isNear) = (false, false)
-        let mayBePostponed = isLate || decidedByteCount > RequestPostponement.smallByteCount
         if _slowPath(task == .nearFloor) {
             let floor = try reader.readVersion()
             (task, isNear) = (try reader.readTag("batched request"), true)
@@ -198,7 +209,8 @@ struct RequestBatchServer: ~Copyable {
                 in: fingerprint.slot, isOperand: rule.stores)
         case .readOnlyScript, .script, .scriptAndCopy:
             let script = try reader.readCountedBytes("script", maximum: Int(UInt32.max))
-            if _slowPath(mayBePostponed), postponeDecision(on: link, of: rpc.links) { return }
+            readClock()
+            if mayBePostponed, postponeDecision(on: link, of: rpc.links) { return }
             guard isWelcome, let authority else { break }
             let start = replies.count
             defer { decidedByteCount = replies.count &- start }
@@ -259,6 +271,11 @@ struct RequestBatchServer: ~Copyable {
             hasToldMarks = hadToldMarks
         }
         return replies.count > start
+    }
+
+    private var mayBePostponed: Bool {
+        // Mutating, or the whole server would be copied to lend it.
+        @inline(__always) mutating get { isLate || decidedByteCount > RequestPostponement.smallByteCount }
     }
 
     /// Postpones a change, a script or an operation on a collection if it is late, or its reply is likely to find no room.

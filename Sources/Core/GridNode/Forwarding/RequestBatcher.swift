@@ -269,6 +269,8 @@ struct RequestBatcher: ~Copyable {
                 writes.receive(answer, clock: clock, to: request, over: &rpc, at: now)
             case (.unfinished(let answer, let isMerged), .adopted(let request)):
                 writes.receive(answer, isMerged: isMerged, clock: clock, to: request, over: &rpc, at: now)
+            case (.postponed(let byteCount), .adopted(let request)) where writes.withdraw(request, over: &rpc):
+                rpc.postpone(item.id, byteCount: byteCount)
             case (.declined, .adopted(let request)), (.told, .adopted(let request)),
                 (.postponed, .adopted(let request)):
                 writes.receive(.again, clock: clock, to: request, over: &rpc, at: now)

@@ -29,6 +29,15 @@ struct RequestPostponement {
         wall.milliseconds > message.header.clock.wall.milliseconds &+ maximumAgeInMilliseconds
     }
 
+    /// From when a message is late, in nanoseconds of the monotonic clock; zero if it is already.
+    @inline(__always)
+    func lateTime(of message: PeerMessage, at now: Moment) -> UInt64 {
+        guard !isLate(message, at: now.wall) else { return 0 }
+        // A stamp may be ahead of this node's clock.
+        let age = now.wall.milliseconds - min(message.header.clock.wall.milliseconds, now.wall.milliseconds)
+        return now.instant.nanoseconds &+ (maximumAgeInMilliseconds &- age &+ 1) &* 1_000_000
+    }
+
     static func isTooLarge(byteCount: Int, on link: LinkID, of links: borrowing LinkTable) -> Bool {
         byteCount > largeByteCount || byteCount > smallByteCount && isBackedUp(link, of: links)
     }

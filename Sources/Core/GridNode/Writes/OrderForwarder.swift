@@ -157,6 +157,12 @@ struct OrderForwarder: ~Copyable {
         return request
     }
 
+    /// Forgets an order that still waits for the answer to this attempt; returns whether there was one.
+    mutating func withdraw(_ key: Key) -> Bool {
+        guard case .sent = attempts[key] else { return false }
+        return takeSent(key, abandonedWith: .again) != nil
+    }
+
     /// Tries again after an answer that is no decision, or passes it on to the peer that is to do so.
     ///
     /// A retry that the ``RetryBudget`` does not cover waits longer.

@@ -223,6 +223,15 @@ struct WriteCoordinator: ~Copyable {
             over: &rpc, at: now)
     }
 
+    /// Forgets such an order, unless it has been sent elsewhere or answered meanwhile; returns whether it did.
+    mutating func withdraw(_ request: PeerRequest.Key, over rpc: inout PeerRPC) -> Bool {
+        guard case .write(.order(let key)) = rpc[request]?.purpose, forwarder.withdraw(key) else {
+            return false
+        }
+        rpc.take(request)
+        return true
+    }
+
     /// A question will not be answered; `wasSent` tells whether it may have been acted on all the same.
     mutating func fail(_ question: Question, wasSent: Bool, over rpc: inout PeerRPC, at now: Moment) {
         let step =

@@ -220,7 +220,8 @@ package struct CommandSession: ~Copyable {
     private mutating func takeShortRequests(by replica: Replica, at now: WallTime) -> Bool {
         if pipeline.isEmpty, answerBufferedRequests(by: replica, at: now) { return true }
         guard var run = KeyedRun(for: client, at: replica, countingIn: tally, at: now) else { return false }
-        let count = run.takeShortRequests(of: &parser, for: &client, into: &pipeline, waking: &wokenOutboxes)
+        let count = run.takeShortRequests(
+            of: &parser, for: &client, into: &pipeline, within: &slice, waking: &wokenOutboxes)
         commandCount += UInt64(count)
         return count > 0
     }

@@ -19,6 +19,7 @@ struct KeyedRun: ~Copyable {
     private let now: WallTime
     /// The operand of the command on a collection that is being taken; a ``PlainOperation`` uses its memory again.
     private var operation = CollectionOperation()
+    private var hasRunScript = false
 
     private var replica: Replica { executor.replica }
 
@@ -38,7 +39,7 @@ struct KeyedRun: ~Copyable {
     @inline(never)
     mutating func takeShortRequests(
         of parser: inout RESPParser, for client: inout ClientState, into pipeline: inout Pipeline,
-        waking woken: inout [Outbox]
+        within slice: inout TimeSlice, waking woken: inout [Outbox]
     ) -> Int {
         guard pipeline.hasRoom(forStepCount: 1), parser.beginReadingAhead()
         else { return 0 }
@@ -56,6 +57,8 @@ struct KeyedRun: ~Copyable {
                     waking: &woken)
             else { break }
             (count, position) = (count + 1, next.end)
+            // A script can take milliseconds.
+            if _slowPath(hasRunScript), count < foundCount, slice.review(since: now) { break }
         }
         parser.skip(to: position)
         return count
@@ -115,6 +118,7 @@ struct KeyedRun: ~Copyable {
         }
         client.now = now
         guard !tally.table.keyedForms[row].isScript else {
+            hasRunScript = true
             return runScript(
                 request, CommandPlace(row: row), fingerprint, spelling, &client, &pipeline, &woken)
         }

@@ -53,7 +53,7 @@ struct Pipeline: Sendable {
     private static var maximumScriptCount: Int { 16 }
     /// How many bytes may be held, and how many of values may be on their way.
     private static var maximumByteCount: Int { 4 << 20 }
-    private static var frugalLimits: (byteCount: Int, stepCount: Int) { (16 << 10, 48) }
+    private static var frugalLimits: (byteCount: Int, stepCount: Int) { (8 << 10, 48) }
     /// About what a step takes in the arrays, with its command and its answer.
     private static var stepByteCount: Int { 320 }
     /// What a value is taken to weigh until some have come.

@@ -21,10 +21,18 @@ package struct TimeSlice {
     mutating func hasTime(afterCommands commandCount: UInt64, since now: WallTime) -> Bool {
         if beginning.time != now {
             beginning = (now, commandCount)
-        } else if !isOver, commandCount != beginning.commandCount, let clock {
-            isOver = clock().milliseconds > now.milliseconds &+ Self.lengthInMilliseconds
+        } else if commandCount != beginning.commandCount {
+            return !review(since: now)
         }
         return !isOver
+    }
+
+    /// Looks at the clock; returns whether the slice is over.
+    mutating func review(since now: WallTime) -> Bool {
+        if !isOver, let clock {
+            isOver = clock().milliseconds > now.milliseconds &+ Self.lengthInMilliseconds
+        }
+        return isOver
     }
 
     /// The session has nothing left to take.
