@@ -29,6 +29,18 @@ struct SteadyWallClockTests {
         #expect(reading(moment(100, ahead: -5)) == moment(100, ahead: -5).wall)
     }
 
+    @Test("A node's own stamps from before it noticed a jump do not prove that jump")
+    func ownStamps() {
+        var clock = SteadyWallClock()
+        let start = moment(0)
+        _ = clock.reading(at: start, stamped: never, isAlone: false)
+        let now = Moment(instant: start.instant + .milliseconds(100), wall: start.wall + .milliseconds(1_500))
+
+        let reading = clock.reading(at: now, stamped: clock.stampLimit, isAlone: false)
+
+        #expect(reading == start.wall + .milliseconds(100))
+    }
+
     @Test(
         "A member believes a jump ahead once there are stamps from then, and tells others of one that lasts")
     func together() {

@@ -24,6 +24,8 @@ struct SteadyWallClock: Sendable {
     private var totalSuspension: Duration?
     /// The part of that which no reading has accounted for.
     private var newSuspension = Duration.zero
+    /// The ``stampLimit`` when the wall clock was last believed; stamps up to there may be this node's own.
+    private var ownLimit: WallTime?
     /// How much time is believed to have passed that the monotonic clock has not counted.
     private(set) var skippedTime = Duration.zero
     /// Up to which time writes may be stamped until the next reading.
@@ -35,7 +37,9 @@ struct SteadyWallClock: Sendable {
     mutating func reading(at now: Moment, stamped: WallTime, isAlone: Bool) -> WallTime {
         if base == nil, stamped.milliseconds > 0 { base = Moment(instant: now.instant, wall: stamped) }
         let expected = expectedTime(at: now)
-        let proven = max(expected + newSuspension, stamped)
+        // Until a jump is noticed, this node stamps at its limit; the counter of such stamps may overflow a little.
+        let isOwn = ownLimit.map { stamped <= $0 + .milliseconds(10) } ?? false
+        let proven = max(expected + newSuspension, isOwn ? expected : stamped)
         newSuspension = .zero
         let isConfirmed = now.wall <= proven + Self.tolerance || isAlone && hasJumpLasted(at: now.instant)
         // A wall clock that wakes up wrong is never confirmed, and yet the time that is proven has passed.
@@ -50,6 +54,7 @@ struct SteadyWallClock: Sendable {
         }
         (jumpedAt, base, wasConfirmed) = (nil, now, true)
         stampLimit = now.wall + Self.tolerance
+        ownLimit = stampLimit
         return now.wall
     }
 
