@@ -12,6 +12,8 @@ package struct DumpPayload {
     ///
     /// This is that of Redis 5, and every later Redis and Valkey takes it.
     private static var writtenVersion: UInt64 { 9 }
+    /// That of Redis 7.4; Valkey has a layout of its own.
+    private static var versionWithFieldExpiry: UInt64 { 12 }
     /// In Redis 8.6 and later, what modules have attached to the key may precede the type.
     private static var keyMetadataOpcode: UInt8 { 243 }
 
@@ -58,7 +60,7 @@ package struct DumpPayload {
 
     // MARK: Writing
 
-    /// Writes a value in the plain encoding of its type, without compression and without the expiries of fields.
+    /// Writes a value in the plain encoding of its type, without compression.
     package init(_ value: RedisValue) {
         bytes = []
         switch value {
@@ -78,6 +80,10 @@ package struct DumpPayload {
                 append(string: scored.member)
                 append(littleEndian: scored.score.bitPattern, byteCount: 8)
             }
+        case .hash(let fields) where value.hasExpiringFields:
+            append(expiring: fields)
+            seal(version: Self.versionWithFieldExpiry)
+            return
         case .hash(let fields):
             begin(.hash, count: fields.count)
             for field in fields {
@@ -106,6 +112,19 @@ package struct DumpPayload {
         append(count: count)
     }
 
+    /// Each expiry precedes its field and value; it is 0 for none, and 1 for the earliest.
+    private mutating func append(expiring fields: [RedisValue.Field]) {
+        let earliest = fields.compactMap(\.expiry).min() ?? 0
+        bytes.append(RDBType.hashWithEarliestExpiry.rawValue)
+        append(littleEndian: earliest, byteCount: 8)
+        append(count: fields.count)
+        for field in fields {
+            append(count: field.expiry.map { Int(clamping: $0 - earliest &+ 1) } ?? 0)
+            append(string: field.name)
+            append(string: field.value)
+        }
+    }
+
     private mutating func append(string: [UInt8]) {
         append(count: string.count)
         bytes += string
@@ -116,9 +135,12 @@ package struct DumpPayload {
             bytes.append(UInt8(count))
         } else if count < 1 << 14 {
             append(littleEndian: UInt64(UInt16(0x4000 | count).byteSwapped), byteCount: 2)
-        } else {
+        } else if count <= UInt32.max {
             bytes.append(0x80)
             append(littleEndian: UInt64(UInt32(count).byteSwapped), byteCount: 4)
+        } else {
+            bytes.append(0x81)
+            append(littleEndian: UInt64(count).byteSwapped, byteCount: 8)
         }
     }
 

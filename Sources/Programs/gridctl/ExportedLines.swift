@@ -42,12 +42,18 @@ struct ExportedLines {
     /// The type, and the elements as objects with a member or field and its value or score.
     private static func fields(ofCollection flat: [UInt8], _ kind: CollectionKind) -> [DocumentValue.Field] {
         let hasValues = kind == .hash || kind == .sortedSet
-        let listing = CollectionOperation.listing(of: kind)
+        let listing = CollectionOperation.listing(of: kind, .withExpiries)
         var copy = CollectionCopy(kind, flat: flat)
-        let items = copy?.carryOut(listing.bytes, limit: Int(UInt32.max)).result.copiedItems ?? []
-        let elements = stride(from: 0, to: items.count, by: hasValues ? 2 : 1).map { index -> DocumentValue in
+        let result = copy?.carryOut(listing.bytes, limit: Int(UInt32.max)).result
+        let (items, hasExpiries) = (result?.copiedItems ?? [], kind == .hash && result?.number == 1)
+        let elements = stride(from: 0, to: items.count, by: hasExpiries ? 3 : hasValues ? 2 : 1).map {
+            index -> DocumentValue in
             switch kind {
-            case .hash: return .map([field("field", items[index]), field("value", items[index + 1])])
+            case .hash:
+                let expiry = hasExpiries ? UInt64(String(decoding: items[index + 2], as: UTF8.self)) ?? 0 : 0
+                return .map(
+                    [field("field", items[index]), field("value", items[index + 1])]
+                        + (expiry == 0 ? [] : [.init("expires_at_ms", .number(expiry))]))
             case .set: return .map([field("member", items[index])])
             case .list: return .map([field("value", items[index])])
             case .sortedSet:

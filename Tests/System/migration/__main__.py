@@ -36,8 +36,8 @@ def fill(source: Server) -> dict[str, Any]:
     omitted: dict[str, Any] = {"unsupported_type": ["events"]}
     for name, width in ("fields:large", 100), ("fields:small", 1):
         client.perform([("HSET", name, "a", "1" * width, "b", 2, "c", 3)])
-        if not isinstance(client.call("HPEXPIREAT", name, FAR_FUTURE, "FIELDS", 1, "b"), ErrorReply):
-            omitted.setdefault("field_expiry", []).append(name)
+        # Redis 7.0 refuses it.
+        client.call("HPEXPIREAT", name, FAR_FUTURE, "FIELDS", 1, "b")
     if not isinstance(client.call("ARSET", "array", 3, "text", 5, "2.5", "a longer text"), ErrorReply):
         omitted["unsupported_type"].insert(0, "array")
     return omitted

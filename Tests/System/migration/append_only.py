@@ -63,7 +63,6 @@ def check_commands(stage: Stage) -> str:
             client.expect("OK", "DEBUG", "LOADAOF")
             stage.resp().expect("OK", "FLUSHALL")
             omitted = stage.omissions(source.folder, "--replace")
-            omitted.pop("field_expiry", None)
             require(f"left out with seed {seed}", omitted, {"unsupported_type": ["events"]})
             for database in DATABASES:
                 expected = contents(source.resp(database))

@@ -60,8 +60,17 @@ def contents(client: RESPClient) -> Contents:
     for key in keys:
         if isinstance(key, bytes) and (kind := str(client.call("TYPE", key))) in READS:
             reply = client.call(READS[kind][0], key, *READS[kind][1:])
-            found[key] = kind, comparable(kind, reply), client.call("PEXPIRETIME", key)
+            value = comparable(kind, reply)
+            if kind == "hash" and isinstance(value, list):
+                value = value, field_expiries(client, key, [field for field, _ in value])
+            found[key] = kind, value, client.call("PEXPIRETIME", key)
     return found
+
+
+def field_expiries(client: RESPClient, key: bytes, fields: list[bytes]) -> Reply:
+    times = client.call("HPEXPIRETIME", key, "FIELDS", len(fields), *fields)
+    # Redis 7.0 has none.
+    return times if isinstance(times, list) else [-1] * len(fields)
 
 
 def comparable(kind: str, reply: Reply) -> object:

@@ -57,6 +57,8 @@ struct Placer: Sendable {
         leavers.removeAll { leaver in !live.contains { $0.id == leaver } }
         replica.collections.note(
             olderMembers: live.filter { !$0.capabilities.contains(.collections) }.map(\.id))
+        replica.collections.note(
+            membersWithoutFieldExpiry: live.filter { !$0.capabilities.contains(.fieldExpiry) }.map(\.id))
         var ring = live.ringMembers(without: isLeaving || membership.isStandingBack ? [own] : [])
         if isLeaving {
             // When everybody leaves, the last one to go serves the longest.

@@ -6,6 +6,7 @@ import Synchronization
 /// Whether every member knows collections and locks, and what has to be sent of collections that were joined here; all threads share it.
 package final class CollectionGate: Sendable {
     private let older = Locked<[NodeID]>([])
+    private let withoutFieldExpiry = Locked<[NodeID]>([])
     private let isClosed = Atomic(false)
     private let woken = Locked<[Outbox]>([])
     private let hasWoken = Atomic(false)
@@ -17,6 +18,13 @@ package final class CollectionGate: Sendable {
 
     /// Why collections and locks cannot be used now, if that is so.
     package var refusal: OperationFailure? { isOpen ? nil : .needsUpgrade(members: older.withLock { $0 }) }
+
+    /// Why the fields of hashes cannot have an expiry now, if that is so.
+    package var fieldExpiryRefusal: OperationFailure? {
+        withoutFieldExpiry.withLock { $0.isEmpty ? nil : .needsUpgrade(members: $0) }
+    }
+
+    func note(membersWithoutFieldExpiry members: [NodeID]) { withoutFieldExpiry.withLock { $0 = members } }
 
     /// Whether this node has met a collection.
     var isUsed: Bool { hasSeenUse.load(ordering: .relaxed) }

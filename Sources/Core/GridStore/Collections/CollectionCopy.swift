@@ -1,3 +1,5 @@
+package import GridDeterminism
+
 /// A collection outside of any store, on which operations are tried.
 package struct CollectionCopy: Sendable {
     package let kind: CollectionKind
@@ -9,10 +11,11 @@ package struct CollectionCopy: Sendable {
         stored = CollectionBody(kind, base: 0, floor: 0).flatForm
     }
 
-    /// `nil` unless the bytes are the flat form of such a collection.
-    package init?(_ kind: CollectionKind, flat bytes: [UInt8]) {
+    /// `nil` unless the bytes are the flat form of such a collection; it lacks the fields that have expired by `now`.
+    package init?(_ kind: CollectionKind, flat bytes: [UInt8], at now: WallTime? = nil) {
         let stored: [UInt8]? = ByteView.lend(bytes.span) { view in
             guard var body = CollectionBody(kind, flat: view) else { return nil }
+            if let now, body.header.hasExpiries { _ = body.expireFields(at: now) }
             return body.withStoredForm(hasJournal: false, limit: .max / 256) { $0.copy }
         }
         guard let stored else { return nil }

@@ -49,6 +49,7 @@ struct CollectionJoin {
 
     mutating func merge(_ other: borrowing CollectionBody, into body: inout CollectionBody) {
         let (floor, otherFloor) = (body.floor, other.floor)
+        if other.header.hasExpiries { body.allowExpiries() }
         if otherFloor > 0 { showsOther = body.dropRecords { $1.stamp <= otherFloor && other[$0] == nil } }
         hasChanged = showsOther || otherFloor > floor
         other.forEachMember { member, element in
@@ -85,17 +86,18 @@ struct CollectionJoin {
             var hash = StableHash()
             member.withSpan { hash.combine($0) }
             value.withSpan { hash.combine($0) }
+            if element.expiry != 0 { hash.combine(element.expiry) }
             sum &+= StableHash.mix(hash.value)
         }
         return sum
     }
 
-    /// Within one stamp a removal wins, and then the greater value.
+    /// Within one stamp a removal wins, then the greater value, and then the later expiry.
     private static func isEarlier(_ left: CollectionBody.Element, than right: CollectionBody.Element) -> Bool
     {
         guard left.stamp == right.stamp else { return left.stamp < right.stamp }
         guard let value = left.value else { return false }
-        return right.value.map(value.precedes) ?? true
+        return right.value.map { value.equals($0) ? left.expiry < right.expiry : value.precedes($0) } ?? true
     }
 
     /// The version of the result; both sides of a merge arrive at the same.

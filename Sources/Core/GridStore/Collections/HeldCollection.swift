@@ -46,12 +46,14 @@ struct HeldCollection {
         var editor = CollectionEditor(
             body(for: head, stamp: stamp, in: &shard), stamp: stamp, notesEffects: false)
         let isInPlace = editor.body.memory.isBorrowed
+        let hasExpired =
+            _slowPath(editor.body.header.hasExpiries) && expireFields(of: &editor.body, in: &shard)
         if hasJournal, editor.body.header.journal.capacity > 0, !run.head.isRead { editor.effects = [] }
         let result = run.carryOut(with: &editor)
         guard let version, editor.hasChanged || run.head.code == .apply && result.status == .done else {
             location?.entry.noteUse()
             // A trial has moved records about.
-            if isInPlace, run.head.code == .trial, let held = location?.entry.metadata {
+            if hasExpired || isInPlace && run.head.code == .trial, let held = location?.entry.metadata {
                 try store(&editor.body, held.version, held.expiry, in: &shard)
             }
             return CollectionReport(result: result)
@@ -62,6 +64,34 @@ struct HeldCollection {
         }
         try store(&editor.body, version, change.expiry, in: &shard)
         return CollectionReport(result: result, version: version)
+    }
+
+    /// Removes up to `limit` expired fields of a hash; returns whether more are due.
+    func expireFields(limit: Int, in shard: inout Shard) throws(StoreError) -> Bool {
+        guard let held = location?.entry.metadata, var body = location?.entry.collectionBody(),
+            expireFields(of: &body, limit: limit, in: &shard)
+        else { return false }
+        let hasMore = body.earliestExpiry ?? .max <= now.milliseconds
+        try store(&body, held.version, held.expiry, in: &shard)
+        return hasMore
+    }
+
+    /// Returns whether any field has expired; the hash then has to be stored.
+    @inline(never)
+    private func expireFields(of body: inout CollectionBody, limit: Int = .max, in shard: inout Shard) -> Bool
+    {
+        guard let entry = location?.entry, let expiry = body.expireFields(at: now, limit: limit) else {
+            return false
+        }
+        shard.table.recallCopies(of: entry)
+        // Observers tell events apart by their versions, and that of the hash stays.
+        let stamp = HybridTimestamp(wall: WallTime(milliseconds: expiry), counter: 0)
+        let version = Version(timestamp: stamp, origin: OriginTag(rawValue: UInt32(body.count)))
+        key.withSpan { [observer = shard.table.observer, isEmptied = body.count == 0] key in
+            observer?(.fieldsExpired, key, version)
+            if isEmptied { observer?(.emptied, key, entry.version) }
+        }
+        return true
     }
 
     /// Gives the live collection a new version and expiry.
@@ -255,6 +285,7 @@ struct HeldCollection {
         {
             shard.table.restamp(location, version: version, expiry: body.count > 0 ? expiry : nil)
             if body.hasManyRemovals { noteRemovals(at: location, in: &shard) }
+            if body.header.hasExpiries { shard.table.noteFieldExpiry(body.earliestExpiry, at: location) }
             return
         }
         try storeAnew(&body, version, expiry, in: &shard)
@@ -280,9 +311,11 @@ struct HeldCollection {
             }
         }
         guard let failure else {
-            guard body.hasManyRemovals else { return }
-            return noteRemovals(
-                at: key.withSpan { shard.location(of: $0, fingerprint) }, in: &shard)
+            guard body.hasManyRemovals || body.header.hasExpiries,
+                let stored = key.withSpan({ shard.location(of: $0, fingerprint) })
+            else { return }
+            if body.hasManyRemovals { noteRemovals(at: stored, in: &shard) }
+            return shard.table.noteFieldExpiry(body.earliestExpiry, at: stored)
         }
         key.withSpan { shard.evict($0, fingerprint, olderThan: version.following(version)) }
         throw failure

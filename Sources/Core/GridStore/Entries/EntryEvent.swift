@@ -8,6 +8,10 @@ package enum EntryEvent: Hashable, Sendable {
     /// It was removed after its time had ended, or after one of its tags was invalidated.
     case expired
     case evicted
+    /// Fields of a hash have expired.
+    case fieldsExpired
+    /// Those were its last ones.
+    case emptied
 
     /// Is called within the lock of a shard, so it must be brief and must not call the store.
     package typealias Observer = @Sendable (EntryEvent, _ key: Span<UInt8>, Version) -> Void

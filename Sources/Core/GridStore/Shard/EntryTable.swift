@@ -48,6 +48,7 @@ struct EntryTable: ~Copyable {
     var observer: EntryEvent.Observer?
     var endObserver: LabelledEntries.EndObserver?
     var copyRecall: ShardedStore.CopyRecall?
+    private(set) var hasSeenFieldExpiry = false
     /// Whether an invalidated entry may lie where the ``InvalidationSweep`` has passed.
     var hasNewInvalidEntries = false
     private(set) var settings: ShardSettings
@@ -279,6 +280,8 @@ struct EntryTable: ~Copyable {
         let (spaces, target) = (arena.pages[number].keySpaces, arena.pageNumber(of: place))
         arena.pages[target].keySpaces |= spaces
         arena.pages[target].removals = min(arena.pages[target].removals, arena.pages[number].removals)
+        arena.pages[target].fieldExpiry = min(
+            arena.pages[target].fieldExpiry, arena.pages[number].fieldExpiry)
         retire(location.entry, at: reference, isReusable: false)
         return place
     }
@@ -291,6 +294,19 @@ struct EntryTable: ~Copyable {
     }
 
     mutating func forgetRemovals(inPage number: Int) { arena.pages[number].removals = .max }
+
+    /// Takes note of when the next field of a hash expires, if one does.
+    mutating func noteFieldExpiry(_ expiry: UInt64?, at location: HashIndex.Location) {
+        guard let expiry else { return }
+        let number = arena.pageNumber(of: location.reference)
+        (arena.pages[number].fieldExpiry, hasSeenFieldExpiry) = (
+            min(arena.pages[number].fieldExpiry, expiry), true
+        )
+    }
+
+    mutating func setFieldExpiry(_ expiry: UInt64, ofPage number: Int) {
+        arena.pages[number].fieldExpiry = expiry
+    }
 
     /// What time ends on a page; who looks at all its entries may correct that.
     subscript(endsOfPage number: Int) -> PageEnds {

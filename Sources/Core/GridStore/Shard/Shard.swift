@@ -17,6 +17,7 @@ struct Shard: ~Copyable {
     private var expiry = ExpirySweep()
     private var invalidations = InvalidationSweep()
     private var removals = RemovalSweep()
+    private var fields = FieldExpirySweep()
     /// Only the counts of reads that were made within the lock.
     private var reads = StoreStatistics()
 
@@ -413,14 +414,16 @@ struct Shard: ~Copyable {
         guard invalidations.sweep(budget: budget, at: now, result: &result, &evictor, &table) else {
             return true
         }
-        var removals = removals
-        let areRemovalsSwept = removals.sweep(&self, budget: budget, at: now, result: &result)
-        self.removals = removals
-        guard areRemovalsSwept else { return true }
+        var (fields, removals) = (fields, removals)
+        let areCollectionsSwept =
+            fields.sweep(&self, budget: budget, at: now, result: &result)
+            && removals.sweep(&self, budget: budget, at: now, result: &result)
+        (self.fields, self.removals) = (fields, removals)
+        guard areCollectionsSwept else { return true }
         let hasMore = expiry.sweep(
             budget: budget, at: now, result: &result, &evictor, &table)
         if hasMore { return true }
-        (expiry, self.removals) = (ExpirySweep(), RemovalSweep())
+        (expiry, self.removals, self.fields) = (ExpirySweep(), RemovalSweep(), FieldExpirySweep())
         journal.forgetOld(at: now)
         table.releaseMemory()
         return false

@@ -34,7 +34,10 @@ extension OperationHead {
         case .trim: return "ltrim"
         case .removeEqual: return "lrem"
         case .insertBeside: return "linsert"
-        case .count, .get, .list, .scan, .rank, .locate, .export, .trial, .replace, .apply: return nil
+        case .expire: return options.contains(.removes) ? "hdel" : first == 0 ? "hpersist" : "hexpire"
+        case .putExpiring: return options.contains(.removes) ? "hdel" : "hset"
+        case .count, .expiries, .get, .list, .scan, .rank, .locate, .export, .trial, .replace, .apply:
+            return nil
         }
     }
 }

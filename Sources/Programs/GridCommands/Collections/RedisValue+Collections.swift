@@ -3,13 +3,21 @@ import GridStore
 
 // Between the values of payloads and the collections of the store.
 extension RedisValue {
-    /// The collection of which ``CollectionOperation/listing(of:)`` has told these items.
-    init(_ kind: CollectionKind, listed items: [[UInt8]]) {
-        let starts = stride(from: 0, to: items.count - 1, by: 2)
+    /// The collection of which ``CollectionOperation/listing(of:_:)`` has told these items.
+    init(_ kind: CollectionKind, listed items: [[UInt8]], withExpiries: Bool) {
+        let width = withExpiries ? 3 : 2
+        let starts = stride(from: 0, through: items.count - width, by: width)
         switch kind {
         case .list: self = .list(items)
         case .set: self = .set(items)
-        case .hash: self = .hash(starts.map { Field(name: items[$0], value: items[$0 + 1]) })
+        case .hash:
+            self = .hash(
+                starts.map { index in
+                    let expiry =
+                        withExpiries ? UInt64(String(decoding: items[index + 2], as: UTF8.self)) : nil
+                    return Field(
+                        name: items[index], value: items[index + 1], expiry: expiry == 0 ? nil : expiry)
+                })
         case .sortedSet:
             self = .sortedSet(
                 starts.map { index in
@@ -29,6 +37,13 @@ extension RedisValue {
         let result = copy.carryOut(filling.bytes, limit: .max / 256).result
         guard result.status == .done else { throw CommandError(result) }
         guard result.number == elementCount else { throw .badPayload }
+        if case .hash(let fields) = self {
+            for field in fields {
+                guard let expiry = field.expiry else { continue }
+                let change = CollectionOperation(.expire, of: .hash, first: Int64(clamping: expiry))
+                _ = copy.carryOut(change.appending(field.name).bytes, limit: .max / 256)
+            }
+        }
         return CollectionOperation(.replace, of: kind).appending(copy.flatForm)
     }
 

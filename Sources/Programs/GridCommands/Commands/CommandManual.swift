@@ -163,19 +163,31 @@ struct CommandManual {
         # hash
         hdel key field …: Removes fields.
         hexists key field: Checks whether a field exists.
+        hexpire key seconds [NX | XX | GT | LT] FIELDS count field …: Sets a TTL in seconds on fields.
+        hexpireat key seconds [NX | XX | GT | LT] FIELDS count field …: Sets when fields expire, in seconds since 1970.
+        hexpiretime key FIELDS count field …: Returns when fields expire, in seconds since 1970.
         hget key field: Returns the value of a field.
         hgetall key: Returns all fields and values.
+        hgetdel key FIELDS count field …: Returns the values of fields and deletes them.
+        hgetex key [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | PERSIST] FIELDS count field …: Returns the values of fields and changes their expiry.
         hincrby key field number: Increments the integer in a field.
         hincrbyfloat key field decimal: Increments the number in a field, in exact arithmetic.
         hkeys key: Returns all fields.
         hlen key: Returns the number of fields.
         hmget key field …: Returns the values of several fields.
         hmset key (field value) …: Alias of HSET that replies OK.
+        hpersist key FIELDS count field …: Removes the TTLs of fields.
+        hpexpire key milliseconds [NX | XX | GT | LT] FIELDS count field …: Sets a TTL in milliseconds on fields.
+        hpexpireat key milliseconds [NX | XX | GT | LT] FIELDS count field …: Sets when fields expire, in milliseconds since 1970.
+        hpexpiretime key FIELDS count field …: Returns when fields expire, in milliseconds since 1970.
+        hpttl key FIELDS count field …: Returns the TTLs of fields in milliseconds.
         hrandfield key [count [WITHVALUES]]: Returns random fields.
         hscan key cursor [MATCH pattern] [COUNT count] [NOVALUES]: Iterates over the fields.
         hset key (field value) …: Sets fields.
+        hsetex key [NX | XX] [FNX | FXX] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL] FIELDS count (field value) …: Sets fields with a TTL.
         hsetnx key field value: Sets a field only if it does not exist.
         hstrlen key field: Returns the length of a field's value in bytes.
+        httl key FIELDS count field …: Returns the TTLs of fields in seconds.
         hvals key: Returns all values.
         # set
         sadd key member …: Adds members.

@@ -11,7 +11,7 @@ extension CommandTable {
 
     private static let collectionCommands: [CommandSpecification] =
         HashCommands.specifications + SetCommands.specifications + SortedSetCommands.specifications
-        + ListCommands.specifications + Sorting.specifications
+        + ListCommands.specifications + Sorting.specifications + FieldExpiryCommands.specifications
 
     private static let userCommands: [CommandSpecification] = [
         .init("acl", arity: -2, subcommands: userSubcommands)
@@ -278,7 +278,7 @@ extension CommandTable {
         .init("cluster|info", arity: 2, .whileStale, [], summarizeCluster),
         .init("cluster|keyslot", arity: 3, .whileStale, [], tellKeySlot),
         .init("cluster|myid", arity: 2, .whileStale, [], tellNodeID),
-        .init("cluster|myshardid", arity: 2, .whileStale, [], tellShardID),
+        .init("cluster|myshardid", arity: 2, [.whileLoading, .whileStale], [], tellShardID),
         .init("cluster|nodes", arity: 2, .whileStale, [], tellNodes),
         .init("cluster|shards", arity: 2, .whileStale, [], tellShards),
         .init("cluster|slots", arity: 2, .whileStale, [], tellSlots),

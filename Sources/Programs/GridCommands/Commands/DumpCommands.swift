@@ -59,16 +59,19 @@ struct DumpCommands {
                 write(DumpPayload(.string(entry.value)), entry, &client)
                 return .replied
             }
-            return .proceed([client.operate(.listing(of: kind), on: read.key)]) {
+            return .proceed([client.operate(.listing(of: kind, .withExpiries), on: read.key)]) {
                 answers, client throws(CommandError) in
                 if answers[0].update.collection?.status == .wrongKind, readCount < maximumReadCount {
                     return dump(read, readCount: readCount + 1, write)
                 }
-                let items = try answers[0].collection.copiedItems
+                let result = try answers[0].collection
+                let (items, withExpiries) = (result.copiedItems, kind == .hash && result.number == 1)
                 if items.isEmpty {
                     client.reply.writeNull()
                 } else {
-                    write(DumpPayload(RedisValue(kind, listed: items)), entry, &client)
+                    write(
+                        DumpPayload(RedisValue(kind, listed: items, withExpiries: withExpiries)), entry,
+                        &client)
                 }
                 return .replied
             }
@@ -120,6 +123,7 @@ struct DumpCommands {
             rule.labelling = .given
             return .change(rule, to: label.bytes + bytes, then: .restored)
         }
+        if value.hasExpiringFields { try client.requireFieldExpiry() }
         guard options.label == nil else { throw CommandError("ERR only strings can have tags") }
         return .change(
             UpdateRule(.operate(isRead: false), condition: condition, expiry: expiry),

@@ -24,7 +24,7 @@ package final class CommandTally: Sendable {
     let table: CommandTable
     let clock: @Sendable () -> Instant
     /// One for each ``CommandPlace/number``.
-    private let rows = InlineArray<320, Row> { _ in Row() }
+    private let rows = InlineArray<336, Row> { _ in Row() }
     /// The errors; nothing is known of the commands here.
     private let errors = Locked(CommandStatistics())
     /// How long the calls took that were measured, like ``rows``.

@@ -77,7 +77,8 @@ final class ScriptHost: Sendable {
 
     init(sharing shared: ClientFacilities, _ configuration: SessionConfiguration) {
         facilities = ClientFacilities(
-            clock: shared.clock, nodeSeed: ~shared.nodeSeed, receiverCount: shared.receiverCount)
+            clock: shared.clock, nodeSeed: ~shared.nodeSeed, collections: shared.collections,
+            receiverCount: shared.receiverCount)
         self.configuration = configuration
     }
 

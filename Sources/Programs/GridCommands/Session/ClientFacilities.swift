@@ -21,6 +21,8 @@ package final class ClientFacilities: Sendable {
     let users: UserDirectory?
     /// The node, which knows what it can change together; without it, that is what is in one slot.
     let replica: Replica?
+    /// That of the node, which scripts need although they run without it.
+    let collections: CollectionGate?
     /// How many subscribers in the cluster would get a message to a channel.
     let receiverCount: @Sendable (Topic) -> Int
     /// Keeps the random numbers of its clients apart from those of other nodes.
@@ -29,13 +31,15 @@ package final class ClientFacilities: Sendable {
 
     package init(
         users: UserDirectory? = nil, replica: Replica? = nil, clock: MicrosecondClock = MicrosecondClock(),
-        nodeSeed: UInt64? = nil, receiverCount: @escaping @Sendable (Topic) -> Int = { _ in 0 }
+        nodeSeed: UInt64? = nil, collections: CollectionGate? = nil,
+        receiverCount: @escaping @Sendable (Topic) -> Int = { _ in 0 }
     ) {
         self.nodeSeed = nodeSeed ?? replica.map { UInt64(OriginTag(of: $0.node).rawValue) << 32 } ?? 0
         self.receiverCount = receiverCount
         self.clock = clock
         self.users = users
         self.replica = replica
+        self.collections = collections ?? replica?.collections
         slowLog = SlowLog(supervision)
         monitor = CommandMonitor(supervision)
         recorder = TrafficRecorder(supervision, replica: replica)

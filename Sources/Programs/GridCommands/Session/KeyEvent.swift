@@ -40,6 +40,9 @@ package struct KeyEvent: Sendable {
             guard let head = OperationHead(operand.span),
                 let word = head.eventWord(of: operand, telling: result.collection?.number ?? 0)
             else { return [] }
+            if head.code == .putExpiring, head.first > 0, !head.options.contains(.removes) {
+                return [(word, .hash), ("hexpire", .hash)]
+            }
             return isEmptied ? [(word, head.eventKind), ("del", .generic)] : [(word, head.eventKind)]
         case .edit(let edit): return [(edit.eventWord, .string)] + expiry
         }

@@ -72,6 +72,8 @@ package final class KeyEvents: Sendable {
         case .added: add("new", .added, name, isOfStore: true)
         case .expired: add("expired", .expired, name, isOfStore: true, expired: version)
         case .evicted: add("evicted", .evicted, name, isOfStore: true)
+        case .fieldsExpired: add("hexpired", .hash, name, isOfStore: true, expired: version)
+        case .emptied: add("del", .generic, name, isOfStore: true, expired: version)
         }
     }
 

@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridReplication
 import GridStore
 import GridVersioning
@@ -14,7 +15,7 @@ struct CollectionDraft: Sendable {
 
     let kind: CollectionKind
     /// Where the collection lies while there is no copy.
-    private let source: (key: [UInt8], version: Version)?
+    private let source: (key: [UInt8], version: Version, now: WallTime)?
     private var copy: CollectionCopy?
     /// Whether it takes the place of what the key held; otherwise its effects are added to that.
     private(set) var isReplacement: Bool
@@ -31,10 +32,10 @@ struct CollectionDraft: Sendable {
     }
 
     /// The collection that was read under `key`, with the flat form if that came along.
-    init(_ kind: CollectionKind, flat: [UInt8], of key: [UInt8], _ version: Version) {
+    init(_ kind: CollectionKind, flat: [UInt8], of key: [UInt8], _ version: Version, at now: WallTime) {
         self.kind = kind
-        source = (key, version)
-        copy = CollectionCopy(kind, flat: flat)
+        source = (key, version, now)
+        copy = CollectionCopy(kind, flat: flat, at: now)
         isReplacement = false
     }
 
@@ -94,7 +95,7 @@ struct CollectionDraft: Sendable {
         guard let question = question(CollectionOperation(.export, of: kind)),
             var result = findings.result(of: question)
         else { return false }
-        copy = CollectionCopy(kind, flat: result.takeFirstItem()) ?? CollectionCopy(kind)
+        copy = CollectionCopy(kind, flat: result.takeFirstItem(), at: source?.now) ?? CollectionCopy(kind)
         _ = copy?.carryOut(CollectionOperation(.apply, of: kind).appending(effects).bytes, limit: .max / 256)
         return true
     }

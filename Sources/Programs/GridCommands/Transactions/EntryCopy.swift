@@ -62,21 +62,21 @@ struct EntryCopy: Sendable {
     }
 
     /// Makes sure that there is a draft of this kind; the entry must be such a collection, or absent.
-    mutating func prepareDraft(of kind: CollectionKind, key: [UInt8]) {
+    mutating func prepareDraft(of kind: CollectionKind, key: [UInt8], at now: WallTime) {
         guard draft?.kind != kind else { return }
         if let current, let original {
-            draft = CollectionDraft(kind, flat: current.value, of: key, original)
+            draft = CollectionDraft(kind, flat: current.value, of: key, original, at: now)
         } else {
             draft = CollectionDraft(CollectionCopy(kind), isReplacement: isChanged)
         }
     }
 
     /// Has a collection stored whole if it outlives an original that expires by `time`: changes alone would find nothing to apply to.
-    mutating func detach(ofKey key: [UInt8], ifOriginalExpiresBy time: WallTime) {
+    mutating func detach(ofKey key: [UInt8], ifOriginalExpiresBy time: WallTime, at now: WallTime) {
         guard let originalExpiry, originalExpiry <= time, let current, let kind = current.kind,
             current.expiry.map({ $0 > originalExpiry }) ?? true
         else { return }
-        prepareDraft(of: kind, key: key)
+        prepareDraft(of: kind, key: key, at: now)
         draft?.detach()
     }
 

@@ -145,7 +145,7 @@ struct Workspace: Sendable {
     private mutating func readWhole(_ key: [UInt8]) -> CacheAnswer? {
         let (answer, index) = (read(key), index(of: key))
         guard var entry = answer.entry, let kind = entry.kind else { return answer }
-        copies[index].prepareDraft(of: kind, key: key)
+        copies[index].prepareDraft(of: kind, key: key, at: now)
         guard let flat = copies[index].draft?.flatForm(knowing: &findings) else { return nil }
         entry.value = flat
         return .found(entry)
@@ -217,7 +217,7 @@ struct Workspace: Sendable {
         if head.code == .replace {
             copies[index].draft = CollectionDraft(CollectionCopy(head.kind), isReplacement: true)
         } else {
-            copies[index].prepareDraft(of: head.kind, key: keys[index])
+            copies[index].prepareDraft(of: head.kind, key: keys[index], at: now)
         }
         let limit = maximumValueByteCount
         guard
@@ -261,7 +261,9 @@ struct Workspace: Sendable {
     mutating func prepareForSeveralPrimaries() {
         // Locks last less than that, with the default write timeout of any profile.
         let end = now + .seconds(2)
-        for index in copies.indices { copies[index].detach(ofKey: keys[index], ifOriginalExpiresBy: end) }
+        for index in copies.indices {
+            copies[index].detach(ofKey: keys[index], ifOriginalExpiresBy: end, at: now)
+        }
     }
 
     /// What the owners have to do so that everything is as it is here.

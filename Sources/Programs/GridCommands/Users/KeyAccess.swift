@@ -8,7 +8,8 @@ struct KeyAccess: OptionSet, Hashable, Sendable {
 
     /// Commands that write and return nothing of a value; any other that writes also needs the right to read.
     private static let blindWrites: Set<String> = [
-        "append", "del", "expire", "expireat", "hdel", "hmset", "hset", "hsetnx", "linsert", "lpush",
+        "append", "del", "expire", "expireat", "hdel", "hexpire", "hexpireat", "hmset", "hpersist",
+        "hpexpire", "hpexpireat", "hset", "hsetex", "hsetnx", "linsert", "lpush",
         "lpushx",
         "lrem", "lset", "ltrim", "mset", "msetex", "msetnx", "persist", "pexpire", "pexpireat", "psetex",
         "restore",

@@ -19,7 +19,6 @@ struct ImportSummary {
         case moduleState = "module_state"
         case trailingBytes = "trailing_bytes"
         case truncatedTail = "truncated_tail"
-        case fieldExpiry = "field_expiry"
         case evicted
 
         var explanation: String {
@@ -41,13 +40,12 @@ struct ImportSummary {
             case .truncatedTail: "incomplete command or transaction at the end, dropped as Redis does"
             case .evicted:
                 "keys that the target node evicted meanwhile; raise storage.max_memory_mb to keep all"
-            case .fieldExpiry: "hash whose fields lose their TTLs"
             }
         }
 
         /// Whether it leaves out a whole key.
         var skipsKey: Bool {
-            ![.functions, .moduleState, .trailingBytes, .truncatedTail, .fieldExpiry, .evicted].contains(self)
+            ![.functions, .moduleState, .trailingBytes, .truncatedTail, .evicted].contains(self)
         }
 
         /// Whether the target may lack something that the source has, and that was asked for.

@@ -50,7 +50,6 @@ struct Importer {
         case .value(let value):
             guard value.elementCount > 0 else { return try skip(.empty, example) }
             guard let live = value.withoutExpiredFields(at: now) else { return try skip(.expired) }
-            if live.hasExpiringFields { summary.note(.fieldExpiry, example) }
             try target.add(
                 .init(
                     name: key, database: database, expiry: expiry, payload: DumpPayload(live).bytes,

@@ -19,8 +19,12 @@ struct CollectionBody: ~Copyable {
         var end = 0
         var elements: RecordRun
         /// The live members of a sorted set once more; a small one makes it when it is first needed.
+        ///
+        /// A large hash has the fields here that expire, the earliest first.
         var ranking = RecordRun(.score)
         var hasRanking = false
+        /// Whether it is a hash whose values begin with an ``ExpiryPrefix``.
+        var hasExpiries = false
         var journal = ChangeJournal()
         var inheritedExpiry = InheritedExpiry()
     }
@@ -30,6 +34,8 @@ struct CollectionBody: ~Copyable {
         let stamp: UInt64
         /// `nil` when it was removed.
         let value: ByteView?
+        /// When a field of a hash expires, in milliseconds since 1970; zero for never.
+        var expiry: UInt64 = 0
     }
 
     /// Beyond so many removals, and as many as there are elements, all are forgotten.
@@ -86,7 +92,8 @@ struct CollectionBody: ~Copyable {
         header = Header(
             base: bytes.word(at: 1), floor: bytes.word(at: 9), removalCount: removalCount,
             removalByteCount: removalByteCount,
-            elements: RecordRun(kind == .list ? .index : .hash, sole: page), inheritedExpiry: inherited)
+            elements: RecordRun(kind == .list ? .index : .hash, sole: page),
+            hasExpiries: bytes[0] & CollectionForm.expiriesBit != 0, inheritedExpiry: inherited)
         memory.end = memory.capacity
         self.kind = kind
         self.memory = memory
@@ -110,7 +117,11 @@ struct CollectionBody: ~Copyable {
         guard let (offset, value) = record.stampAndValue else {
             preconditionFailure("a record was not checked")
         }
-        return Element(stamp: header.base &+ offset, value: record.isRemoved ? nil : value)
+        let stamp = header.base &+ offset
+        if _slowPath(header.hasExpiries), let (expiry, value) = ExpiryPrefix.split(value) {
+            return Element(stamp: stamp, value: value, expiry: expiry)
+        }
+        return Element(stamp: stamp, value: record.isRemoved ? nil : value)
     }
 
     subscript(member: ByteView) -> Element? {
@@ -132,8 +143,37 @@ struct CollectionBody: ~Copyable {
         var old: Element?
         if let record { old = element(of: record) }
         guard let new = decide(old) else { return }
-        let oldScore = header.hasRanking ? old?.value?.word(at: 0).byteSwapped : nil
         guard record != nil || new != nil else { return }
+        guard _fastPath(!header.hasExpiries) else {
+            return replaceField(member, at: position, record, oldExpiry: old?.expiry ?? 0, with: new)
+        }
+        let oldScore = header.hasRanking ? old?.value?.word(at: 0).byteSwapped : nil
+        replace(member, at: position, record, with: new)
+        if header.hasRanking { rerank(member, from: oldScore, to: new?.value) }
+    }
+
+    @inline(never)
+    private mutating func replaceField(
+        _ member: ByteView, at position: RecordRun.Position, _ record: ElementRecord?, oldExpiry: UInt64,
+        with new: Element?
+    ) {
+        var bytes = ExpiryPrefix.bytes(of: new?.expiry ?? 0)
+        if let value = new?.value { bytes.append(value) }
+        ByteView.lend(bytes.span) { bytes in
+            replace(
+                member, at: position, record,
+                with: new.map { Element(stamp: $0.stamp, value: $0.value == nil ? nil : bytes) })
+            guard header.hasRanking else { return }
+            rerank(
+                member, from: oldExpiry == 0 ? nil : ExpiryPrefix.rank(of: oldExpiry),
+                to: bytes[0] == 0 ? nil : bytes.part(from: 0, count: 8))
+        }
+    }
+
+    @inline(__always)
+    private mutating func replace(
+        _ member: ByteView, at position: RecordRun.Position, _ record: ElementRecord?, with new: Element?
+    ) {
         let replacement = new.map {
             NewRecord(
                 member: member, stampOffset: $0.stamp &- header.base, value: $0.value ?? .empty,
@@ -144,7 +184,6 @@ struct CollectionBody: ~Copyable {
         header.elements.splice(
             at: position, replacing: (record?.byteCount ?? 0, record?.isRemoved == false ? 1 : 0),
             with: replacement, in: &memory)
-        if header.hasRanking { rerank(member, from: oldScore, to: new?.value) }
     }
 
     @inline(__always)
@@ -189,7 +228,7 @@ struct CollectionBody: ~Copyable {
     // MARK: The order of a sorted set
 
     mutating func prepareRanking() {
-        guard kind == .sortedSet, !header.hasRanking else { return }
+        guard kind == .sortedSet || header.hasExpiries, !header.hasRanking else { return }
         header.hasRanking = true
         var sources: [RecordRun.Source] = []
         sources.reserveCapacity(count)
@@ -198,7 +237,9 @@ struct CollectionBody: ~Copyable {
             var offset = 0
             while let record = ElementRecord(in: page.bytes(in: memory), at: offset) {
                 defer { offset += record.byteCount }
-                guard let score = element(of: record).value else { continue }
+                guard !record.isRemoved, kind == .sortedSet || element(of: record).expiry != 0,
+                    let score = record.stampAndValue?.value.part(from: 0, count: 8)
+                else { continue }
                 sources.append(
                     RecordRun.Source(
                         key: score.word(at: 0).byteSwapped, offset: UInt32(page.offset + offset),
@@ -219,7 +260,7 @@ struct CollectionBody: ~Copyable {
     private static func ranked(_ source: RecordRun.Source, in memory: borrowing ImageMemory) -> NewRecord {
         let offset = Int(source.offset)
         guard let record = ElementRecord(in: memory.view(at: offset, count: memory.end - offset), at: 0),
-            let score = record.stampAndValue?.value
+            let score = record.stampAndValue?.value.part(from: 0, count: 8)
         else { preconditionFailure("a record has moved while the ranking was made") }
         return NewRecord(member: record.member, value: score)
     }

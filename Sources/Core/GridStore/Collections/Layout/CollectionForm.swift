@@ -17,9 +17,12 @@ enum CollectionForm: UInt8, BitwiseCopyable {
     /// The flat form with the stamp and the milliseconds of an ``InheritedExpiry`` behind the floor.
     case flatWithExpiry = 3
 
+    /// It is added to the number of a flat form if the values begin with an ``ExpiryPrefix``.
+    static var expiriesBit: UInt8 { 4 }
+
     static var flatHeaderByteCount: Int { 17 }
 
-    init?(of bytes: ByteView) { self.init(rawValue: bytes.isEmpty ? .max : bytes[0]) }
+    init?(of bytes: ByteView) { self.init(rawValue: bytes.isEmpty ? .max : bytes[0] & ~Self.expiriesBit) }
 }
 
 extension CollectionBody {
@@ -39,10 +42,12 @@ extension CollectionBody {
         let form = CollectionForm(of: bytes)
         let start = CollectionForm.flatHeaderByteCount + (form == .flat ? 0 : 16)
         guard form == .flat || form == .flatWithExpiry, bytes.count >= start else { return nil }
-        let records = bytes.dropping(start)
+        let (records, hasExpiries) = (bytes.dropping(start), bytes[0] & CollectionForm.expiriesBit != 0)
+        guard !hasExpiries || kind == .hash else { return nil }
         var (offset, liveCount, removals) = (0, 0, (count: 0, byteCount: 0))
         while offset < records.count {
-            guard let record = ElementRecord(in: records, at: offset), record.isSound(in: kind) else {
+            guard let record = ElementRecord(in: records, at: offset), record.isSound(in: kind, hasExpiries)
+            else {
                 return nil
             }
             if record.isRemoved {
@@ -59,7 +64,7 @@ extension CollectionBody {
         // A ranking takes as much again, and growing would copy everything.
         let capacity = (kind == .sortedSet ? 3 : 2) * records.count
         self.init(kind, base: bytes.word(at: 1), floor: bytes.word(at: 9), reserving: capacity)
-        header.inheritedExpiry = InheritedExpiry(inFlat: bytes)
+        (header.inheritedExpiry, header.hasExpiries) = (InheritedExpiry(inFlat: bytes), hasExpiries)
         (header.removalCount, header.removalByteCount) = removals
         guard isPaged else {
             var page = PageTable.Page(capacity: records.count + 128, in: &memory)
@@ -126,7 +131,7 @@ extension CollectionBody {
     }
 
     private func writeFlatForm(to target: borrowing ImageMemory) {
-        header.inheritedExpiry.write(toFlat: target)
+        header.inheritedExpiry.write(toFlat: target, hasExpiries: header.hasExpiries)
         target.store(header.base.littleEndian, at: 1)
         target.store(header.floor.littleEndian, at: 9)
         var offset = header.inheritedExpiry.flatHeaderByteCount
@@ -189,10 +194,10 @@ extension CollectionBody {
 
 extension ElementRecord {
     @inline(__always)
-    fileprivate func isSound(in kind: CollectionKind) -> Bool {
+    fileprivate func isSound(in kind: CollectionKind, _ hasExpiries: Bool) -> Bool {
         guard kind != .list else { return rest.isEmpty && !isRemoved }
         guard let value = stampAndValue?.value else { return false }
-        return isRemoved ? value.isEmpty : kind.admits(value)
+        return isRemoved ? value.isEmpty : hasExpiries ? ExpiryPrefix.split(value) != nil : kind.admits(value)
     }
 }
 

@@ -23,7 +23,7 @@ struct InheritedExpiry: BitwiseCopyable {
     /// - Precondition: the bytes are a flat form, and as long as its header.
     @inline(__always)
     init(inFlat bytes: ByteView) {
-        guard bytes[0] == CollectionForm.flatWithExpiry.rawValue else { return }
+        guard bytes[0] & ~CollectionForm.expiriesBit == CollectionForm.flatWithExpiry.rawValue else { return }
         let start = CollectionForm.flatHeaderByteCount
         (stamp, milliseconds) = (bytes.word(at: start), bytes.word(at: start + 8))
     }
@@ -36,8 +36,9 @@ struct InheritedExpiry: BitwiseCopyable {
     var flatHeaderByteCount: Int { CollectionForm.flatHeaderByteCount + (stamp == 0 ? 0 : 16) }
 
     /// Writes the first byte of a flat form, and the end of its header.
-    func write(toFlat target: borrowing ImageMemory) {
-        target.store((stamp == 0 ? CollectionForm.flat : .flatWithExpiry).rawValue, at: 0)
+    func write(toFlat target: borrowing ImageMemory, hasExpiries: Bool) {
+        let form = stamp == 0 ? CollectionForm.flat : .flatWithExpiry
+        target.store(form.rawValue | (hasExpiries ? CollectionForm.expiriesBit : 0), at: 0)
         guard stamp != 0 else { return }
         target.store(stamp.littleEndian, at: CollectionForm.flatHeaderByteCount)
         target.store(milliseconds.littleEndian, at: CollectionForm.flatHeaderByteCount + 8)

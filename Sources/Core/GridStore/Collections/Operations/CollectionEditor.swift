@@ -1,16 +1,19 @@
+private import GridDeterminism
+
 /// Changes the elements of a collection under one stamp, and notes what it does.
 ///
 /// *Effects* are the changes as bytes. They have the same result on every copy, whatever its layout and whatever was left to chance:
 ///
 ///     put     0 │ counted member │ counted value        insert  2 │ index │ counted element
 ///     remove  1 │ counted member                        cut     3 │ index │ count
+///     put with an expiry  4 │ milliseconds │ counted member │ counted value
 struct CollectionEditor: ~Copyable {
     private enum Effect: UInt8 {
-        case put, remove, insert, cut
+        case put, remove, insert, cut, putExpiring
     }
 
     private enum Inverse {
-        case member([UInt8], stamp: UInt64?, value: [UInt8]?)
+        case member([UInt8], stamp: UInt64?, value: [UInt8]?, expiry: UInt64)
         case insert([[UInt8]], at: Int)
         case cut(at: Int)
     }
@@ -31,22 +34,30 @@ struct CollectionEditor: ~Copyable {
     }
 
     /// Gives a member the value, or removes it for `nil`, if `isWanted` says so of its present value; returns whether it did.
+    ///
+    /// Only a field of a hash with a value has an `expiry`.
     @discardableResult
     @inline(__always)
     mutating func put(
-        _ member: ByteView, _ value: ByteView?, if isWanted: (ByteView?) -> Bool = { _ in true }
+        _ member: ByteView, _ value: ByteView?, expiry: UInt64 = 0,
+        if isWanted: (ByteView?) -> Bool = { _ in true }
     ) -> Bool {
+        if expiry != 0 { body.allowExpiries() }
         var (isMade, inverse) = (false, Inverse?.none)
         body.update(member) { [stamp, isTrial = inverses != nil] old in
             guard isWanted(old?.value) else { return nil }
-            if isTrial { inverse = .member(member.copy, stamp: old?.stamp, value: old?.value?.copy) }
+            if isTrial {
+                inverse = .member(
+                    member.copy, stamp: old?.stamp, value: old?.value?.copy, expiry: old?.expiry ?? 0)
+            }
             isMade = true
-            return CollectionBody.Element(stamp: stamp, value: value)
+            return CollectionBody.Element(stamp: stamp, value: value, expiry: expiry)
         }
         guard isMade else { return false }
         hasChanged = true
         if let inverse { inverses?.append(inverse) }
-        effects?.append((value == nil ? Effect.remove : .put).rawValue)
+        effects?.append((value == nil ? Effect.remove : expiry == 0 ? .put : .putExpiring).rawValue)
+        if expiry != 0 { effects?.append(number: expiry) }
         effects?.append(counted: member)
         if let value { effects?.append(counted: value) }
         return true
@@ -83,6 +94,12 @@ struct CollectionEditor: ~Copyable {
                     body.kind.admits(value)
                 else { return false }
                 put(member, value)
+            case (.putExpiring, false):
+                guard body.kind == .hash, let expiry = cursor.readNumber(),
+                    expiry <= WallTime.maximum.milliseconds,
+                    let member = cursor.readCounted(), let value = cursor.readCounted()
+                else { return false }
+                put(member, value, expiry: expiry)
             case (.remove, false):
                 guard let member = cursor.readCounted() else { return false }
                 put(member, nil)
@@ -97,7 +114,8 @@ struct CollectionEditor: ~Copyable {
                     index + count <= body.count
                 else { return false }
                 cut(index..<index + count)
-            case (nil, _), (.put, true), (.remove, true), (.insert, false), (.cut, false):
+            case (nil, _), (.put, true), (.putExpiring, true), (.remove, true), (.insert, false),
+                (.cut, false):
                 return false
             }
         }
@@ -111,7 +129,7 @@ struct CollectionEditor: ~Copyable {
             switch Effect(rawValue: tag[0]) {
             case .remove: _ = cursor.readCounted()
             case .cut: _ = (cursor.readCount(), cursor.readCount())
-            case .put, .insert, nil: return false
+            case .put, .putExpiring, .insert, nil: return false
             }
         }
         return true
@@ -123,12 +141,15 @@ struct CollectionEditor: ~Copyable {
     mutating func endTrial() {
         for inverse in (inverses.take() ?? []).reversed() {
             switch inverse {
-            case .member(let member, let stamp, let value):
+            case .member(let member, let stamp, let value, let expiry):
                 let bytes = value ?? []
                 ByteView.lend(member.span) { member in
                     ByteView.lend(bytes.span) { bytes in
                         body.set(
-                            member, to: stamp.map { .init(stamp: $0, value: value == nil ? nil : bytes) })
+                            member,
+                            to: stamp.map {
+                                .init(stamp: $0, value: value == nil ? nil : bytes, expiry: expiry)
+                            })
                     }
                 }
             case .insert(let elements, let index):

@@ -4,10 +4,10 @@ extension CollectionOperation {
         ByteView.lend(operand) { bytes in
             guard let head = OperationHead(reading: bytes) else { return false }
             switch head.code {
-            case .put, .add, .push, .assign, .insertBeside, .replace:
+            case .put, .add, .push, .assign, .insertBeside, .replace, .putExpiring:
                 return true
             case .count, .get, .list, .draw, .scan, .rank, .range, .locate, .export, .trial, .remove, .trim,
-                .removeEqual:
+                .removeEqual, .expiries, .expire:
                 return false
             case .apply:
                 var cursor = ByteCursor(bytes, at: head.byteCount)

@@ -32,6 +32,8 @@ package struct CollectionOperation: Sendable {
         /// Makes the changes in the first item and the operation in the second, takes them back, and tells the effects of the
         /// operation in front of its items.
         case trial = 9
+        /// Tells when each field of a hash expires, in units of `first` milliseconds since `second`; −1 for never, −2 without the field.
+        case expiries = 10
 
         /// Adds members, each followed by its value unless it is a set; tells how many are new.
         case put = 16
@@ -53,6 +55,12 @@ package struct CollectionOperation: Sendable {
         case replace = 24
         /// Makes the changes in the item, as a trial has told them. Further items of this and the last are for whoever sends them.
         case apply = 25
+        /// Gives fields of a hash the expiry `first`, where 0 is never, or removes them; tells for each its value, or what `HEXPIRE`
+        /// does. The conditions are about its present expiry.
+        case expire = 26
+        /// Adds all fields, each followed by its value, or none of them; tells 1 if it did. They get the expiry `first`, or keep
+        /// theirs if that is negative.
+        case putExpiring = 27
     }
 
     /// The numbers are part of the protocol.
@@ -82,6 +90,10 @@ package struct CollectionOperation: Sendable {
         package static var byMember: Options { Options(rawValue: 1_024) }
         /// The numbers that are added may have fractions.
         package static var isDecimal: Options { Options(rawValue: 2_048) }
+        /// A list of a hash that has expiries tells the number 1, and behind each value its expiry or 0.
+        package static var withExpiries: Options { Options(rawValue: 4_096) }
+        package static var ifEmpty: Options { Options(rawValue: 8_192) }
+        package static var ifNotEmpty: Options { Options(rawValue: 16_384) }
     }
 
     /// The first byte of a bound, which a score or a member follows.
@@ -195,9 +207,9 @@ package struct OperationHead: Hashable, Sendable {
 
 extension CollectionOperation {
     /// Tells all elements, each followed by its value or score if it has one.
-    package static func listing(of kind: CollectionKind) -> CollectionOperation {
+    package static func listing(of kind: CollectionKind, _ options: Options = []) -> CollectionOperation {
         CollectionOperation(
             kind == .hash || kind == .set ? .list : .range, of: kind,
-            kind == .hash || kind == .sortedSet ? .withValues : [], second: -1)
+            options.union(kind == .hash || kind == .sortedSet ? .withValues : []), second: -1)
     }
 }

@@ -28,7 +28,12 @@ struct MemberOperation {
         }
         var result = CollectionResult()
         result.items.reserveCapacity(body.header.elements.byteCount)
-        body.forEachMember { tell($0, $1, in: &result) }
+        let tellsExpiries = body.header.hasExpiries && run.has(.withExpiries)
+        if tellsExpiries { result.number = 1 }
+        body.forEachMember { member, element in
+            tell(member, element, in: &result)
+            if tellsExpiries, element.value != nil { result.append(number: Int64(element.expiry)) }
+        }
         return result
     }
 
@@ -147,12 +152,15 @@ struct MemberOperation {
         guard case (let member?, let difference?) = run.firstItems, run.head.kind != .set,
             run.head.kind.admits(difference)
         else { return nil }
-        let old = editor.body[member]?.value
+        let element = editor.body[member]
+        let (old, expiry) = (element?.value, element?.expiry ?? 0)
         if run.has(old == nil ? .ifPresent : .ifAbsent) { return CollectionResult() }
         var result = CollectionResult()
         guard let sum = sum(old, difference, &result) else { return result }
         ByteView.lend(sum.span) { sum in
-            if editor.put(member, sum, if: { isWanted(sum, over: $0) }) { result.append(view: sum) }
+            if editor.put(member, sum, expiry: expiry, if: { isWanted(sum, over: $0) }) {
+                result.append(view: sum)
+            }
         }
         return result
     }

@@ -57,9 +57,9 @@ struct OperationRun {
     @inline(__always)
     private func refusal(by body: borrowing CollectionBody) -> CollectionResult.Status? {
         switch head.code {
-        case .put, .add, .push, .assign, .insertBeside, .apply: break
+        case .put, .add, .push, .assign, .insertBeside, .apply, .putExpiring: break
         case .count, .get, .list, .draw, .scan, .rank, .range, .locate, .export, .trial, .remove, .trim,
-            .removeEqual, .replace:
+            .removeEqual, .replace, .expiries, .expire:
             return nil
         }
         // Each item has a byte at least, so far from the limits they need not be counted.
@@ -76,9 +76,7 @@ struct OperationRun {
         // Removals make room when it is needed.
         let held = body.header.elements.byteCount - body.header.removalByteCount
         // A sorted set has its members twice.
-        if (head.kind == .sortedSet ? held + body.header.ranking.byteCount + 2 * growth : held + growth)
-            > limit
-        {
+        if held + body.header.ranking.byteCount + (head.kind == .sortedSet ? 2 : 1) * growth > limit {
             return .tooManyBytes
         }
         return body.count + count > CollectionKind.maximumElementCount ? .tooManyElements : nil
@@ -109,6 +107,9 @@ struct OperationRun {
         case .trim: return list?.trim(&editor)
         case .removeEqual: return list?.removeEqual(&editor)
         case .insertBeside: return list?.insertBeside(&editor)
+        case .expiries: return ExpiryOperation(self)?.tellExpiries(in: editor.body)
+        case .expire: return ExpiryOperation(self)?.expire(&editor)
+        case .putExpiring: return ExpiryOperation(self)?.put(&editor)
         case .export:
             var result = CollectionResult()
             let flat = editor.body.flatForm
@@ -149,7 +150,8 @@ struct OperationRun {
             if head.kind == .list {
                 editor.insert(record.member, at: editor.body.count)
             } else if !record.isRemoved {
-                editor.put(record.member, source.element(of: record).value)
+                let element = source.element(of: record)
+                editor.put(record.member, element.value, expiry: element.expiry)
             }
             return true
         }
