@@ -397,7 +397,10 @@ struct Pipeline: Sendable {
 
     /// Gives back the room that long requests and long pipelines have left.
     mutating func releaseMemory(above byteCount: Int) {
-        if steps.capacity > max(byteCount / Self.stepByteCount, 4 * stepLimit) {
+        // Allocating them again for each burst pays only where very many clients share the memory.
+        if steps.capacity
+            > max(byteCount / Self.stepByteCount, 4 * (byteCount < 4 << 10 ? stepCount + 1 : stepLimit))
+        {
             compact()
             (commands, steps, answers) = (commands.map(\.self), steps.map(\.self), answers.map(\.self))
         }

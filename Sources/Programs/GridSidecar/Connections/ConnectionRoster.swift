@@ -137,7 +137,7 @@ final class ConnectionRoster: @unchecked Sendable {
 
     private func shareRoom() {
         keptByteCount = max(
-            budget.limitInBytes / (3 * loopCount * connections.count), BufferBudget.smallByteCount)
+            budget.limitInBytes / (3 * loopCount * connections.count), 1 << 10)
     }
 
     private func trimAfterShortage() {

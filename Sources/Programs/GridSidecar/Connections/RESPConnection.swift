@@ -521,7 +521,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
 
     /// Counts the buffers against the node's budget; returns whether that leaves room for more input.
     private func isAdmitted() -> Bool {
-        session.releaseMemory(above: isFrugal ? BufferBudget.smallByteCount : roster.keptByteCount)
+        session.releaseMemory(above: min(isFrugal ? BufferBudget.smallByteCount : .max, roster.keptByteCount))
         let heldByteCount = session.heldByteCount + awaitedByteCount
         guard heldByteCount >= BufferBudget.smallByteCount || !claim.isClear else { return true }
         let activity: ReadTurns.Usage.Activity =
