@@ -123,7 +123,8 @@ final class Inspector {
     }
 
     private func checkDeadline(of operation: OperationRecord, in world: World) {
-        let finding = deadlines.check(operation, timerDelay: world.timerDelay(for: operation), at: world.now)
+        let delay = world.processors?.timerDelay(for: operation, in: world) ?? .zero
+        let finding = deadlines.check(operation, timerDelay: delay, at: world.now)
         report(.deadline, finding, in: world)
     }
 

@@ -81,9 +81,33 @@ final class Processors {
         gate.wait(in: gate.lane(byteCount: byteCount), begin)
     }
 
-    func answered(_ operation: Int, with answer: CacheAnswer, at now: Instant) {
-        guard let (gate, charge) = charges.removeValue(forKey: operation) else { return }
-        gate.release(charge, with: answer, at: now)
+    /// Takes the answer to an operation; one that is postponed is admitted again instead of being told to its client.
+    func isFinal(_ answer: CacheAnswer, to operation: Int, in world: World) -> Bool {
+        if let (gate, charge) = charges.removeValue(forKey: operation) {
+            gate.release(charge, with: answer, at: world.now)
+        }
+        guard case .failed(.postponed(let size)) = answer else { return true }
+        let record = world.history[operation]
+        guard let life = world.members[record.member].life else { return false }
+        let (plane, byteCount) = (
+            record.client % life.planes.count, record.request.byteCount + size.byteCount
+        )
+        world.history[operation].admittedAt = .distantFuture
+        admit(operation, byteCount: byteCount, at: plane, of: life, in: world) { [unowned world] in
+            guard !life.isOver else { return }
+            world.history[operation].admittedAt = world.now
+            world.begin(record.request, as: operation, size: size, by: life, plane: plane)
+        }
+        return false
+    }
+
+    /// How late the work of its thread may have made the timer of an operation.
+    func timerDelay(for operation: OperationRecord, in world: World) -> Duration {
+        let member = world.members[operation.member]
+        let index = Machine.plane(operation.client % world.scenario.planeCount).index
+        guard index < member.threads.count else { return .zero }
+        let dueAt = member.life?.wakes[index] ?? world.now
+        return max(member.threads[index].longestTimerDelay, world.now.elapsed(since: dueAt))
     }
 
     private func freeAt(_ plane: Int, of life: MemberLife, in world: World) -> Instant {

@@ -8,7 +8,16 @@ struct SimulatedThread {
     /// What happened meanwhile, in order.
     var waiting = Queue<WorldEvent>()
     /// Whether its timer has been late, and waits behind the input that had come by then.
-    var hasPutOffTimer = false
+    private var hasPutOffTimer = false
     /// For how long its timer has had to wait at most.
-    var longestTimerDelay = Duration.zero
+    private(set) var longestTimerDelay = Duration.zero
+
+    /// As in the real driver, a late timer waits once more, so that answers that have come are not taken for missing.
+    mutating func putsOff(_ event: WorldEvent, at now: Instant) -> Bool {
+        guard case .wake(_, _, let time) = event else { return false }
+        longestTimerDelay = max(longestTimerDelay, now.elapsed(since: time))
+        hasPutOffTimer = !hasPutOffTimer && now > time + .milliseconds(10)
+        if hasPutOffTimer { waiting.append(event) }
+        return hasPutOffTimer
+    }
 }

@@ -78,7 +78,7 @@ extension World {
             !isSuspended(member, with: .proceed(member: member.index, machine)),
             let event = member.threads[machine.index].waiting.popFirst()
         else { return }
-        if !putsOff(event, on: &member.threads[machine.index]) {
+        if processors == nil || !member.threads[machine.index].putsOff(event, at: now) {
             occupy(member, machine)
             member.isProceeding = true
             handle(event)
@@ -89,28 +89,6 @@ extension World {
         }
         queue.schedule(
             .proceed(member: member.index, machine), at: max(member.threads[machine.index].freeAt, now))
-    }
-
-    /// As in the real driver, a late timer waits once more, so that answers that have come are not taken for missing.
-    private func putsOff(_ event: WorldEvent, on thread: inout SimulatedThread) -> Bool {
-        guard processors != nil, case .wake(_, _, let time) = event else { return false }
-        thread.longestTimerDelay = max(thread.longestTimerDelay, now.elapsed(since: time))
-        guard !exchange(&thread.hasPutOffTimer, with: false), now > time + .milliseconds(10) else {
-            return false
-        }
-        thread.hasPutOffTimer = true
-        thread.waiting.append(event)
-        return true
-    }
-
-    /// How late the limited capacity of its member may have made the timer of an operation.
-    func timerDelay(for operation: OperationRecord) -> Duration {
-        let (member, index) = (
-            members[operation.member], Machine.plane(operation.client % scenario.planeCount).index
-        )
-        guard processors != nil, index < member.threads.count else { return .zero }
-        let dueAt = min(member.life?.wakes[index] ?? now, now)
-        return max(member.threads[index].longestTimerDelay, now.elapsed(since: dueAt))
     }
 
     /// The thread of a machine turns to an event, which takes a slow process its time.

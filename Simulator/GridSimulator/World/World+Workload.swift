@@ -99,7 +99,7 @@ extension World {
 
     static func keyBytes(_ key: Int) -> [UInt8] { Array("key-\(key)".utf8) }
 
-    private func begin(
+    func begin(
         _ request: CacheRequest, as operation: Int, size: RequestSize? = nil, by life: MemberLife,
         plane number: Int
     ) {
@@ -112,20 +112,6 @@ extension World {
             }
         }
         if let answer { finish(operation, with: answer) }
-    }
-
-    private func beginAgain(_ operation: Int, size: RequestSize) {
-        let record = history[operation]
-        guard let processors, let life = members[record.member].life else { return }
-        let (plane, byteCount) = (
-            record.client % life.planes.count, record.request.byteCount + size.byteCount
-        )
-        history[operation].admittedAt = .distantFuture
-        processors.admit(operation, byteCount: byteCount, at: plane, of: life, in: self) { [unowned self] in
-            guard !life.isOver else { return }
-            history[operation].admittedAt = now
-            begin(record.request, as: operation, size: size, by: life, plane: plane)
-        }
     }
 
     /// What a thread of the process does without any data plane: read and write what this node owns; `nil` when it
@@ -145,8 +131,7 @@ extension World {
         if followedKey == history[operation].key {
             note("operation \(operation): \(answer.account)", .key, by: history[operation].member)
         }
-        processors?.answered(operation, with: answer, at: now)
-        if case .failed(.postponed(let size)) = answer { return beginAgain(operation, size: size) }
+        guard processors?.isFinal(answer, to: operation, in: self) != false else { return }
         history[operation].answeredAt = now
         history[operation].answer = answer
         history.removePending(operation)
