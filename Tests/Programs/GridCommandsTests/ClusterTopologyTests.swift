@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridIdentity
 import GridPlacement
 import GridReplication
@@ -9,14 +10,20 @@ import Testing
 struct ClusterTopologyTests {
     private func node(_ number: Int) -> NodeID { NodeID(name: "node-\(number)", epoch: 1) }
 
-    private func topology(servedBy numbers: [Int], at local: Int? = nil, replicaCount: Int = 2) throws
+    private func topology(
+        servedBy numbers: [Int], at local: Int? = nil, replicaCount: Int = 2, draining: [Int] = [],
+        replicaPort: UInt16 = 0
+    ) throws
         -> ClusterTopology
     {
         let table = PlacementTable(
             members: (0..<3).map { RingMember(id: node($0)) },
             configuration: PlacementConfiguration(virtualNodeCount: 16, replicaCount: replicaCount))
         let members = try numbers.map { number in
-            ServingMember(node: node(number), address: try #require(NodeAddress("10.0.0.\(number):6379")))
+            var member = ServingMember(
+                node: node(number), address: try #require(NodeAddress("10.0.0.\(number):6379")))
+            (member.isDraining, member.replicaPort) = (draining.contains(number), replicaPort)
+            return member
         }
         return ClusterTopology(table, served: members, local: node(local ?? numbers[0]))
     }
@@ -45,6 +52,50 @@ struct ClusterTopologyTests {
         #expect(shares[0].count + shares[1].count == 16_384)
     }
 
+    @Test("A node that drains is master of nothing, unless all do")
+    func draining() throws {
+        let views = try [0, 1].map { try topology(servedBy: [0, 1, 2], at: $0, draining: [0]) }
+
+        #expect(views[0].localSlots.isEmpty && views[0].assignments == views[1].assignments)
+        #expect(views.map(\.members.count) == [3, 2])
+        #expect(try !topology(servedBy: [0, 1, 2], draining: [0, 1, 2]).localSlots.isEmpty)
+    }
+
+    @Test("The other owners are replicas only if they have a port for that", arguments: [0, 6_380])
+    func replicas(port: UInt16) throws {
+        let assignments = try topology(servedBy: [0, 1, 2], replicaPort: port).assignments
+
+        #expect(
+            assignments.allSatisfy {
+                $0.replicas.count == (port == 0 ? 0 : 1) && !$0.replicas.contains($0.master)
+            })
+    }
+
+    @Test("A node has the same ID after a restart")
+    func stableID() {
+        #expect(ClusterTopology.id(of: node(1)) == ClusterTopology.id(of: NodeID(name: "node-1", epoch: 2)))
+    }
+
+    @Test("A draining node redirects one slot of a connection for a moment, and never within a pipeline")
+    func redirection() {
+        let (facilities, slots) = (
+            ClientFacilities(), SlotSet(["a", "b"].map { KeySlot(of: Array($0.utf8).span) })
+        )
+        facilities.routing.begin(ClientRouting.Drain(of: slots) { _ in NodeAddress("10.0.0.9:6379") })
+        let (cluster, plain) = (
+            SessionHarness(facilities: facilities), SessionHarness(facilities: facilities)
+        )
+        let moved = "-MOVED 15495 10.0.0.9:6379\r\n"
+
+        let replies = cluster.send(Array("SET b 1\r\nSET a 1\r\n".utf8))
+
+        #expect(String(decoding: replies, as: UTF8.self) == "+OK\r\n" + moved)
+        #expect(["SET a 2", "GET b"].map { cluster.command($0) } == [moved, "$1\r\n1\r\n"])
+        cluster.now = cluster.now + .seconds(1)
+        #expect(cluster.command("GET a") == "$-1\r\n")
+        #expect(["GET c", "GET a"].map { plain.command($0) } == ["$-1\r\n", "$-1\r\n"])
+    }
+
     @Test("Clients are told in the forms of Redis")
     func forms() throws {
         let topology = try topology(servedBy: [2])
@@ -64,9 +115,10 @@ struct ClusterTopologyTests {
         #expect(reply(.summary).contains("cluster_state:ok\r\ncluster_slots_assigned:16384\r\n"))
         #expect(
             reply(.shards)
-                == "*1\r\n*4\r\n$5\r\nslots\r\n*2\r\n:0\r\n:16383\r\n$5\r\nnodes\r\n*1\r\n*14\r\n$2\r\nid\r\n$40\r\n\(id)\r\n"
+                == "*1\r\n*6\r\n$5\r\nslots\r\n*2\r\n:0\r\n:16383\r\n$5\r\nnodes\r\n*1\r\n*14\r\n$2\r\nid\r\n$40\r\n\(id)\r\n"
                 + "$4\r\nport\r\n:6379\r\n$2\r\nip\r\n$8\r\n10.0.0.2\r\n$8\r\nendpoint\r\n$8\r\n10.0.0.2\r\n"
                 + "$4\r\nrole\r\n$6\r\nmaster\r\n$18\r\nreplication-offset\r\n:0\r\n$6\r\nhealth\r\n$6\r\nonline\r\n"
+                + "$2\r\nid\r\n" + reply(.localShardID)
         )
     }
 

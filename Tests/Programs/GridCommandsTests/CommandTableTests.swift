@@ -265,6 +265,24 @@ private let recordedSpecifications = [
     "zscore 3 [readonly fast] 1 1 1 [@read @sortedset @fast]",
     "zunion -3 [readonly movablekeys] 0 0 0 [@read @sortedset @slow]",
     "zunionstore -4 [write denyoom movablekeys] 1 1 1 [@write @sortedset @slow]",
+    // Of Valkey 9.1, and the last two of Redis 8.8.
+    "hexpire -6 [write fast] 1 1 1 [@write @hash @fast]",
+    "hexpireat -6 [write fast] 1 1 1 [@write @hash @fast]",
+    "hpexpire -6 [write fast] 1 1 1 [@write @hash @fast]",
+    "hpexpireat -6 [write fast] 1 1 1 [@write @hash @fast]",
+    "httl -5 [readonly fast] 1 1 1 [@read @hash @fast]",
+    "hpttl -5 [readonly fast] 1 1 1 [@read @hash @fast]",
+    "hexpiretime -5 [readonly fast] 1 1 1 [@read @hash @fast]",
+    "hpexpiretime -5 [readonly fast] 1 1 1 [@read @hash @fast]",
+    "hpersist -5 [write fast] 1 1 1 [@write @hash @fast]",
+    "hgetex -5 [write fast] 1 1 1 [@write @hash @fast]",
+    "hsetex -6 [write denyoom fast] 1 1 1 [@write @hash @fast]",
+    "hgetdel -5 [write fast] 1 1 1 [@write @hash @fast]",
+    "delifeq 3 [write fast] 1 1 1 [@write @string @fast]",
+    "msetex -4 [write denyoom movablekeys] 0 0 0 [@write @string @slow]",
+    "cluster|myshardid 2 [loading stale] 0 0 0 [@slow]",
+    "delex -2 [write fast] 1 1 1 [@write @string @fast]",
+    "digest 2 [readonly fast] 1 1 1 [@read @string @fast]",
 ]
 
 @Suite("CommandTable")
@@ -363,7 +381,8 @@ struct CommandTableTests {
         let harness = SessionHarness()
 
         #expect(
-            harness.command("COMMAND LIST FILTERBY PATTERN ms*") == "*2\r\n$4\r\nmset\r\n$6\r\nmsetnx\r\n")
+            harness.command("COMMAND LIST FILTERBY PATTERN ms*")
+                == "*3\r\n$4\r\nmset\r\n$6\r\nmsetex\r\n$6\r\nmsetnx\r\n")
         #expect(
             harness.command("COMMAND LIST FILTERBY ACLCAT transaction")
                 == "*5\r\n$4\r\nexec\r\n$5\r\nmulti\r\n$5\r\nwatch\r\n$7\r\ndiscard\r\n$7\r\nunwatch\r\n"

@@ -29,7 +29,7 @@ struct KeyspaceCommandTests {
 
         #expect(
             harness.surveys == [
-                .share(.list(limit: 10)), .share(.list(limit: 100_000)), .share(.count), .flush(.zero),
+                .share(.list(limit: 10)), .share(.list(limit: 10_000)), .share(.count), .flush(.zero),
             ])
     }
 
@@ -51,9 +51,9 @@ struct KeyspaceCommandTests {
         #expect(SessionHarness().command("SCAN \(cursor)") == "-ERR invalid cursor\r\n")
     }
 
-    @Test("KEYS gives up when there are too many, and says what to use instead")
+    @Test("KEYS gives up only when its reply would be too long, and says what to use instead")
     func keys() {
-        let harness = SessionHarness(configuration: SessionConfiguration(maximumListedKeyCount: 2))
+        let harness = SessionHarness(configuration: SessionConfiguration(maximumReplyByteCount: 30))
         for number in 0..<2 { harness.command("SET key-\(number) v") }
         #expect(harness.command("KEYS *").hasPrefix("*2\r\n"))
 
@@ -61,7 +61,7 @@ struct KeyspaceCommandTests {
 
         #expect(
             harness.command("KEYS *")
-                == "-ERR more than 2 keys to examine; use SCAN instead\r\n")
+                == "-ERR the keys exceed the reply limit of 30 bytes; use SCAN instead\r\n")
     }
 
     @Test("A member that does not answer is an error, after which the client can ask again")

@@ -19,7 +19,9 @@ struct ServerReportTests {
 
         #expect(
             report.text(ofSections: ["replication"])
-                == "# Replication\r\nrole:master\r\nconnected_slaves:0\r\nmaster_repl_offset:0\r\n")
+                == "# Replication\r\nrole:master\r\nconnected_slaves:0\r\nmaster_failover_state:no-failover\r\n"
+                + "master_replid:\(ClusterTopology.runID(of: NodeID(name: "a", epoch: 7)))\r\nmaster_repl_offset:0\r\n"
+        )
         #expect(report.text(ofSections: ["cluster"]) == "# Cluster\r\ncluster_enabled:0\r\n")
         #expect(report.text(ofSections: ["nonsense"]) == "")
     }
@@ -86,8 +88,8 @@ struct ServerReportTests {
         let id = try #require(lines.first { $0.hasPrefix("run_id:") }?.dropFirst(7))
 
         #expect(id.count == 40)
-        #expect(id == ClusterTopology.id(of: NodeID(name: "a", epoch: 7)))
-        #expect(id != ClusterTopology.id(of: NodeID(name: "a", epoch: 8)))
+        #expect(id == ClusterTopology.runID(of: NodeID(name: "a", epoch: 7)))
+        #expect(id != ClusterTopology.runID(of: NodeID(name: "a", epoch: 8)))
     }
 
     @Test("Clients of memcached find the same counters under their names")

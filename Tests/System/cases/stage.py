@@ -2,6 +2,7 @@
 
 import argparse
 import random
+import tempfile
 from collections.abc import Sequence
 from contextlib import ExitStack, closing
 from pathlib import Path
@@ -37,6 +38,13 @@ class Stage(ExitStack):
 
     def client(self, node: Node) -> RESPClient:
         return self.enter_context(closing(node.resp()))
+
+    def temporary_file(self, text: str) -> str:
+        """The path of a file that only its owner can read."""
+        file = self.enter_context(tempfile.NamedTemporaryFile("w", prefix="gridcache-"))  # noqa: SIM115
+        file.write(text)
+        file.flush()
+        return file.name
 
     def vary(self, nominal: int) -> int:
         """Seed 1 gives the nominal size; others give 0.7 to 1.5 times that."""

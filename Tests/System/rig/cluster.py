@@ -48,9 +48,16 @@ class Cluster:
         self.started.append(Node(name, binaries, [*self._flags, *flags], log, host))
         return self.started[-1]
 
-    def join(self, name: str, binaries: Path, address: str = ANY_PORT, host: Host = LOOPBACK) -> Node:
+    def join(
+        self,
+        name: str,
+        binaries: Path,
+        address: str = ANY_PORT,
+        host: Host = LOOPBACK,
+        flags: Sequence[str] = (),
+    ) -> Node:
         """Starts a node; it takes clients as soon as it is ready."""
-        flags = ["--local-address", address]
+        flags = [*flags, "--local-address", address]
         if self.nodes:
             flags += ["--seed-addrs", ",".join(node.address for node in self.nodes)]
         node = self.launch(name, binaries, flags, host)

@@ -21,6 +21,8 @@ class Host:
     client_ip: str
     # Put before a command, these words run it there, in the same process.
     launcher: tuple[str, ...] = ()
+    # For a node that has to keep it when it restarts.
+    resp_port: int = 0
 
 
 LOOPBACK = Host("127.0.0.1")
@@ -41,7 +43,8 @@ class Node:
         self._log = log
         self._endpoints: dict[str, Endpoint] = {}
         command = [*host.launcher, str(binaries / "gridcached"), "--local-node-id", name, *flags]
-        for port in ("--resp-bind-addr", "--resp-memcached-addr", "--http-bind-addr"):
+        command += ["--resp-bind-addr", f"{host.client_ip}:{host.resp_port}"]
+        for port in ("--resp-memcached-addr", "--http-bind-addr"):
             command += [port, f"{host.client_ip}:0"]
         with log.open("wb") as output:
             # The environment is empty so that the caller's GRIDCACHE_ variables change nothing.
@@ -63,7 +66,7 @@ class Node:
         return MemcachedClient(self._endpoint("memcached.listening"))
 
     def port(self, protocol: str) -> int:
-        """Where clients of `resp`, `memcached` or `http` connect."""
+        """Where clients of `resp`, `memcached`, `sentinel` or `http` connect."""
         return self._endpoint(f"{protocol}.listening")[1]
 
     def get(self, path: str) -> tuple[int, str]:

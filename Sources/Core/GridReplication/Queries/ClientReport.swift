@@ -67,19 +67,21 @@ extension WireWriter {
     }
 }
 
-extension WireReader {
-    package mutating func readClientReport() throws(WireError) -> ClientReport {
-        let (sender, number, flags) = (try readNodeID(), try readUInt64(), try readUInt8())
+extension ClientReport {
+    static func read(from reader: inout WireReader) throws(WireError) -> ClientReport {
+        let (sender, number, flags) = (
+            try reader.readNodeID(), try reader.readUInt64(), try reader.readUInt8()
+        )
         var status = ClientReport.Status()
         (status.isReady, status.isDraining) = (flags & 4 != 0, flags & 8 != 0)
-        if flags & 16 != 0 { status.address = try readNodeAddress() }
-        (status.sentinelPort, status.replicaPort) = (try readUInt16(), try readUInt16())
+        if flags & 16 != 0 { status.address = try reader.readNodeAddress() }
+        (status.sentinelPort, status.replicaPort) = (try reader.readUInt16(), try reader.readUInt16())
         var report = ClientReport(sender: sender, number: number, status: status)
         (report.startsOver, report.asksForAll) = (flags & 1 != 0, flags & 2 != 0)
-        for _ in 0..<(try readCount(of: "subscriber counts", maximum: ClientReport.maximumCount)) {
-            let kind = try readUInt8()
-            let name = [UInt8](copying: try readCountedBytes("channel", maximum: Int(UInt32.max)))
-            let count = try readCount(of: "subscribers", maximum: Int(UInt32.max))
+        for _ in 0..<(try reader.readCount(of: "subscriber counts", maximum: ClientReport.maximumCount)) {
+            let kind = try reader.readUInt8()
+            let name = [UInt8](copying: try reader.readCountedBytes("channel", maximum: Int(UInt32.max)))
+            let count = try reader.readCount(of: "subscribers", maximum: Int(UInt32.max))
             report.counts.append(ClientReport.SubscriberCount(kind: kind, name: name, count: count))
         }
         return report

@@ -173,7 +173,7 @@ extension WireReader {
         case Tag.draw: return .draw(try readUInt64())
         case Tag.clientAddress: return .clientAddress
         case Tag.custody: return .custody
-        case Tag.clientReport: return .clientReport(try readClientReport())
+        case Tag.clientReport: return .clientReport(try ClientReport.read(from: &self))
         case Tag.keyEvents: return .keyEvents(try readStampedSetting())
         case Tag.snapshots:
             return .snapshots(

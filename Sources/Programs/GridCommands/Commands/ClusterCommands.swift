@@ -51,11 +51,20 @@ extension CommandTable {
         return .administer(.describeCluster(as: form))
     }
 
+    /// What a request gets in place of its reply if the client is sent to another node; it `isLast` if nothing has come behind it.
+    @inline(__always)
+    func redirection(of request: RESPRequest, isLast: Bool, _ client: inout ClientState) -> CommandOutcome? {
+        if !client.facilities.supervision.isIdle, client.isSentAway(with: request, in: self, isLast: isLast) {
+            return .replied
+        }
+        return client.followsRedirections && isLast ? redirection(of: request, &client) : nil
+    }
+
     /// Sends a client to the owner of the first key that `request` reads, unless this node is one.
     ///
     /// It is done once for each placement, so nodes that disagree cannot send a client to and fro. Writes are forwarded as always:
     /// one that is sent again could overtake those behind it.
-    func redirection(of request: RESPRequest, _ client: inout ClientState) -> CommandOutcome? {
+    private func redirection(of request: RESPRequest, _ client: inout ClientState) -> CommandOutcome? {
         guard let (slot, placement) = redirectedSlot(of: request, client) else { return nil }
         client.placementOfRedirection = placement
         return .administer(.describeCluster(as: .redirection(slot)))

@@ -71,10 +71,10 @@ enum ConditionalCommands {
         -> CommandOutcome
     {
         guard let count = request.integer(at: 1), (1...Int64(Int32.max)).contains(count) else {
-            throw CommandError("ERR invalid numkeys value")
+            throw CommandError("ERR invalid numkeys value or out of range")
         }
         let end = 2 + 2 * Int(count)
-        guard end <= request.count else { throw CommandError("ERR wrong number of key-value pairs") }
+        guard end <= request.count else { throw .syntax }
         let options = try StringOptions(request, in: end..<request.count, for: .set, at: client.now)
         guard !options.returnsPrevious, options.valueCondition == nil else { throw .syntax }
         let (pairs, rule) = (

@@ -32,7 +32,7 @@ package struct RESPLimits: Hashable, Sendable {
     package init(
         maximumBulkByteCount: Int = 512 << 20,
         maximumKeptBulkByteCount: Int = 16 << 20,
-        maximumArgumentCount: Int = 1 << 24,
+        maximumArgumentCount: Int = 1 << 20,
         maximumInlineByteCount: Int = 64 << 10,
         maximumRequestByteCount: Int = 256 << 20,
         maximumDiscardedByteCount: Int = 1 << 30

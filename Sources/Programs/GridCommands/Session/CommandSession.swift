@@ -51,7 +51,6 @@ package struct CommandSession: ~Copyable {
     /// What a command needs further after its first answers.
     private var followUp: CommandOutcome?
     var heldPushes = HeldPushes()
-
     package var slice = TimeSlice()
 
     /// The outboxes that have something to send since they were looked at last.
@@ -272,14 +271,7 @@ package struct CommandSession: ~Copyable {
                 return nil
             }
             callBeganAt = tally.clock()
-            if !client.facilities.supervision.isIdle,
-                client.isSentAway(with: parser.request, in: table, isLast: parser.isDrained)
-            {
-                return nil
-            }
-            if client.followsRedirections, parser.isDrained,
-                let outcome = table.redirection(of: parser.request, &client)
-            {
+            if let outcome = table.redirection(of: parser.request, isLast: parser.isDrained, &client) {
                 return carryOut(outcome)
             }
             if client.tracking.isOn { client.tracking.noteBeginning(of: parser.request) }

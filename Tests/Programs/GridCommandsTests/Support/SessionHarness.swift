@@ -176,7 +176,7 @@ final class SessionHarness {
         case .listStatistics: return .settings([.init(name: "curr_items", value: "3")])
         case .listClients: return .text("")
         case .endClients, .unblockClient: return .count(0)
-        case .describe(let sections):
+        case .describe(let sections, _):
             return .text("# \(sections.joined(separator: "+"))\r\n")
         case .listSettings(let patterns):
             let settings = [("maxmemory", "0"), ("save", "")].filter { setting in

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from Tests.System.clients import references
 from Tests.System.clients.replies.command_dice import CommandDice
-from Tests.System.clients.replies.command_forms import DUMPS
+from Tests.System.clients.replies.command_forms import DUMPS, FORM_SETS
 from Tests.System.clients.replies.comparison import NOT_QUEUED, Comparison, DifferenceError, RoundingError
 from Tests.System.clients.replies.typed_replies import TypedClient
 from Tests.System.rig import program
@@ -64,7 +64,7 @@ def compare(title: str, ports: tuple[int, int], options: argparse.Namespace) -> 
             for client in clients:
                 if client.call(["HELLO", 2 + seed % 2]).is_error or client.call(["FLUSHALL"]).is_error:
                     raise CheckError(f"{title} refuses HELLO or FLUSHALL")
-            dice = CommandDice(seed, options.types)
+            dice = CommandDice(seed, options.types, options.forms)
             comparison = Comparison(clients[0], clients[1], not options.error_kinds)
             try:
                 for command in sequence(dice, options):
@@ -109,6 +109,7 @@ if __name__ == "__main__":
     subject.add_argument("--binaries", type=Path, help="the folder of the gridcached to check")
     subject.add_argument("--reference", action="store_true", help="check a second redis-server instead")
     parser.add_argument("--redis-server", required=True, metavar="PROGRAM", help="the reference: Redis 7.4")
+    parser.add_argument("--forms", choices=list(FORM_SETS), default="redis-7", help="for another reference")
     parser.add_argument("--nodes", type=program.positive, nargs="+", default=[1, 4], help="default: 1 4")
     parser.add_argument("--seed", type=int, default=1, help="of the first sequence (default: %(default)s)")
     parser.add_argument("--sequences", type=program.positive, default=200, help="default: %(default)s")

@@ -5,7 +5,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from typing import TypeAlias
 
-from Tests.System.clients.replies.command_forms import DUMPS, FORMS
+from Tests.System.clients.replies.command_forms import DUMPS, FORM_SETS
 from Tests.System.rig.resp import Argument
 
 Choices: TypeAlias = list[list["str | tuple[str, Choices]"]]
@@ -47,11 +47,13 @@ def _parse(tokens: Iterator[str]) -> Choices:
 
 
 class CommandDice:
-    def __init__(self, seed: int, types: Sequence[str]) -> None:
+    def __init__(self, seed: int, types: Sequence[str], form_set: str) -> None:
         self.random = dice = random.Random(seed)
         self._types = types
         # A sequence dwells on one type, so that its collections get a history.
-        forms = [form for name in [*types, "key", *[dice.choice(types)] * 3] for form in FORMS[name]]
+        forms = [
+            form for name in [*types, "key", *[dice.choice(types)] * 3] for form in FORM_SETS[form_set][name]
+        ]
         self._forms = [_parse(iter(re.findall(r"\w+|\S", form))) for form in forms]
         self._latest_key = ""
         self._durations: set[int] = set()
@@ -66,6 +68,10 @@ class CommandDice:
             "type": lambda: Kept(dice.choice(list(DUMPS))),
             "member": lambda: dice.choice(MEMBERS),
             "value": lambda: dice.choice(VALUES),
+            # That of the empty value, or none. Redis sends two replies to a SET with a bad one and GET.
+            "digest": lambda: Kept(dice.choice(["2d06800538d394c2", "2D06800538D394C2", "0" * 16])),
+            # Valkey takes any word for it in some commands, and Redis does not.
+            "fields": lambda: Kept("FIELDS"),
             "index": lambda: dice.choice([0, 0, 1, 2, 3, 5, 100, -1, -1, -2, -3, -100]),
             "count": lambda: dice.choice([0, 1, 1, 2, 3, 20]),
             "bit": lambda: dice.choice([0, 1, 7, 8, 13, 100, 3000]),

@@ -106,6 +106,47 @@ FORMS = {
     ],
 }
 
+_FIELDS = "fields (1 member | 2 member member | 3 member member member)"
+_PAIRS = "fields (1 member value | 2 member value member value)"
+_VALUE_CONDITION = "(IFEQ | IFNE) value | (IFDEQ | IFDNE) digest"
+_PLAIN_FORMS = {
+    "string": ["SET string value", "GET string"],
+    "hash": ["HSET hash {member value}", "HGETALL hash"],
+    "key": ["(DEL | EXISTS | TYPE | PEXPIRETIME) key", "(RENAME key sibling | COPY key sibling REPLACE)"],
+}
+
+# Commands that Redis 7.4 lacks, or that reply as in another server, by the reference that they need.
+FORM_SETS = {
+    "redis-7": FORMS,
+    "valkey-9": {
+        "string": [
+            *_PLAIN_FORMS["string"],
+            f"SET string value IFEQ value [GET] [({_EXPIRY} | KEEPTTL)]",
+            "DELIFEQ string value",
+            f"MSETEX (1 string value | 2 string value string value) [(NX | XX)] [({_EXPIRY} | KEEPTTL)]",
+        ],
+        "hash": [
+            *_PLAIN_FORMS["hash"],
+            "(HSET hash many_pairs | HLEN hash | HDEL hash member | HINCRBY hash member 1)",
+            f"(HEXPIRE hash seconds | HPEXPIRE hash milliseconds) {_EXPIRY_CONDITION} {_FIELDS}",
+            f"(HEXPIREAT hash time | HPEXPIREAT hash millitime) {_EXPIRY_CONDITION} {_FIELDS}",
+            *[f"(HTTL | HPTTL | HEXPIRETIME | HPEXPIRETIME) hash {_FIELDS}"] * 2,
+            f"(HPERSIST | HGETDEL) hash {_FIELDS}",
+            f"HGETEX hash [({_EXPIRY} | PERSIST)] {_FIELDS}",
+            *[f"HSETEX hash [(NX | XX)] [(FNX | FXX)] [({_EXPIRY} | KEEPTTL)] {_PAIRS}"] * 2,
+        ],
+        "key": _PLAIN_FORMS["key"],
+    },
+    "redis-8": _PLAIN_FORMS
+    | {
+        "string": [
+            *_PLAIN_FORMS["string"],
+            f"SET string value ({_VALUE_CONDITION}) [GET]",
+            f"(DELEX string [({_VALUE_CONDITION})] | (DELEX string | SET string value) IFDEQ 12 | DIGEST string)",
+        ]
+    },
+}
+
 # What reads all of a key, by its type.
 DUMPS = {
     "string": ["GET"],

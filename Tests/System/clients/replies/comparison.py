@@ -113,6 +113,10 @@ class Comparison:
 
         if name in UNORDERED or name == "HGETALL":
             expected, actual = ordered(expected), ordered(actual)
+        if name[0] == "H" and name[1:] in TOLERANCES and len(expected.elements) == len(actual.elements) > 0:
+            for times in zip(expected.elements, actual.elements, strict=True):
+                Comparison._require_same([name[1:], *command[1:]], *times)
+            return
         if name in TOLERANCES and expected.marker == actual.marker == ":":
             left, right = int(expected.text), int(actual.text)
             if min(left, right) > 0 and abs(left - right) <= TOLERANCES[name]:

@@ -1,0 +1,155 @@
+"""Runs client libraries in plain, Sentinel and cluster mode through restarts, a scale-down and a crash.
+
+A program in `apps` takes its mode as the argument, and finds the ports of its seeds in PORTS. It writes and
+reads keys, one call at a time, and prints a line for each: `ok`, or the error.
+"""
+
+import argparse
+import os
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack, closing
+from functools import partial
+from itertools import pairwise
+from pathlib import Path
+
+from Tests.System.rig import program
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.node import ANY_PORT, Host, Node, wait_for
+from Tests.System.rig.ports import reserve_port
+from Tests.System.rig.resp import CheckError, RESPClient
+
+NODE_COUNT = 4
+RECOVERY_SECONDS = 5
+INTERPRETERS = {".py": [sys.executable, "-B"], ".php": ["php"], ".rb": ["ruby"], ".js": ["node"]}
+APPS = {
+    "plain": ["redis_py.py", "phpredis.php", "redis_rb.rb", "node_redis.js"],
+    "sentinel": ["redis_py.py", "phpredis.php", "redis_rb.rb"],
+    "cluster": ["redis_py.py", "phpredis.php", "redis_rb.rb", "node_redis.js", "valkey_glide.py"],
+}
+
+
+class App:
+    def __init__(self, file: str, mode: str, ports: Sequence[int]) -> None:
+        path = Path(__file__).parent / "apps" / file
+        self.name, self.mode = f"{path.stem}, {mode}", mode
+        self.calls: list[tuple[float, str]] = []
+        environment = {"PATH": os.environ["PATH"], "NODE_PATH": "/usr/share/nodejs"}
+        self._process = subprocess.Popen(
+            [*INTERPRETERS[path.suffix], str(path), mode],
+            stdout=subprocess.PIPE,
+            text=True,
+            env=environment | {"PORTS": ",".join(map(str, ports))},
+        )
+        threading.Thread(target=self._listen, daemon=True).start()
+
+    def _listen(self) -> None:
+        for line in self._process.stdout or []:
+            self.calls.append((time.monotonic(), line.strip()))
+
+    def has_begun(self) -> bool:
+        return sum(line == "ok" for _, line in self.calls) > 200
+
+    def close(self) -> None:
+        self._process.kill()
+        self._process.wait()
+
+    def judge(self, since: float, *, is_planned: bool) -> tuple[str, bool]:
+        """A planned stop may fail one call; after any other the calls have to succeed again soon."""
+        calls = [call for call in self.calls if call[0] >= since]
+        errors = [call for call in calls if call[1] != "ok"]
+        times = [since, *(when for when, line in calls if line == "ok"), time.monotonic()]
+        pause = max(later - earlier for earlier, later in pairwise(times))
+        last = errors[-1][0] - since if errors else 0
+        figure = f"{self.name}: {len(errors)} of {len(calls)} calls fail, longest pause {pause:.1f} s"
+        if errors:
+            figure += f", last error after {last:.1f} s ({errors[-1][1][:70]})"
+        return figure, pause < RECOVERY_SECONDS and (
+            len(errors) <= 1 if is_planned else last < RECOVERY_SECONDS
+        )
+
+
+class Deployment:
+    """Nodes that keep their ports when they restart."""
+
+    def __init__(self, stack: ExitStack, binaries: Path, *, is_cluster: bool) -> None:
+        self.cluster = stack.enter_context(Cluster(2, ["--resp-cluster", str(is_cluster).lower()]))
+        self.ports = {f"n{number}": (reserve_port(), reserve_port()) for number in range(NODE_COUNT)}
+        self._binaries = binaries
+        for name in self.ports:
+            self._start(name, ANY_PORT)
+        self.cluster.settle()
+
+    def _start(self, name: str, address: str) -> None:
+        resp, sentinel = self.ports[name]
+        flags = ["--resp-sentinel-addr", f"127.0.0.1:{sentinel}"]
+        self.cluster.join(name, self._binaries, address, Host("127.0.0.1", resp_port=resp), flags)
+
+    def restart(self, node: Node) -> None:
+        self.cluster.leave(node)
+        self._start(node.name, node.address)
+        self.cluster.settle()
+
+    def master(self) -> Node:
+        """The node that all Sentinels name."""
+        named = set()
+        for node in self.cluster.nodes:
+            with closing(RESPClient(("127.0.0.1", node.port("sentinel")))) as sentinel:
+                named.add(str(sentinel.call("SENTINEL", "get-master-addr-by-name", "mymaster")))
+        for node in self.cluster.nodes:
+            if named == {str([b"127.0.0.1", str(node.port("resp")).encode()])}:
+                return node
+        raise CheckError(f"the Sentinels name {sorted(named)}")
+
+
+def observe(
+    title: str, event: Callable[[], None], apps: Sequence[App], stopped: Node, *, is_crash: bool
+) -> list[str]:
+    print(title, flush=True)
+    since, failures = time.monotonic(), []
+    event()
+    time.sleep(RECOVERY_SECONDS + 2 if is_crash else 2)
+    for app in apps:
+        # A plain client has no other node to turn to.
+        is_planned = not is_crash and (app.mode != "plain" or stopped.name != "n0")
+        figure, holds = app.judge(since, is_planned=is_planned)
+        if app.mode == "plain" and stopped.name == "n0":
+            holds = app.calls[-1][1] == "ok" and app.calls[-1][0] > time.monotonic() - 1
+        print(f"    {figure}{'' if holds else '  <- wrong'}", flush=True)
+        failures += [] if holds else [f"{title}: {figure}"]
+    return failures
+
+
+def run(modes: Sequence[str], options: argparse.Namespace) -> list[str]:
+    with ExitStack() as stack:
+        deployment = Deployment(stack, options.binaries.resolve(), is_cluster="cluster" in modes)
+        cluster, (resp, sentinels) = deployment.cluster, zip(*deployment.ports.values(), strict=True)
+        seeds = {"plain": resp[:1], "sentinel": sentinels, "cluster": resp}
+        apps = [
+            stack.enter_context(closing(App(file, mode, seeds[mode])))
+            for mode in modes
+            for file in APPS[mode]
+            if not options.apps or Path(file).stem in options.apps
+        ]
+        for app in apps:
+            wait_for(f"{app.name} to work", app.has_begun, 30)
+        failures = []
+        for node in cluster.nodes:
+            title = f"restart of {node.name}"
+            failures += observe(title, partial(deployment.restart, node), apps, node, is_crash=False)
+        for title, stop in ("scale-down", cluster.leave), ("crash", cluster.kill):
+            node = deployment.master()
+            apps = [app for app in apps if app.mode != "plain" or node.name != "n0"]
+            failures += observe(title, partial(stop, node), apps, node, is_crash=title == "crash")
+        return failures
+
+
+if __name__ == "__main__":
+    parser = program.bare_parser(__doc__)
+    parser.add_argument("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
+    parser.add_argument("--apps", nargs="+", metavar="NAME", help="such as redis_py (default: all)")
+    arguments = parser.parse_args()
+    program.run(lambda: run(["plain", "sentinel"], arguments) + run(["cluster"], arguments))
