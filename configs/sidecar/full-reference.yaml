@@ -399,6 +399,20 @@ resp:
   # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
   memcached_addr: off
 
+  # Listen address for Redis Sentinel clients; off disables it, and port 0 picks a free port.
+  # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
+  sentinel_addr: off
+
+  # Master names that Sentinel clients may ask for; use the same on all nodes.
+  # Allowed: a list of up to 64 items, each a name of printable ASCII characters without spaces or
+  # commas, such as 'mymaster'.
+  sentinel_names: [mymaster]
+
+  # Second listen address for Redis clients, where the node calls itself a replica, so that cluster
+  # clients can read in their zone; off disables it, and port 0 picks a free port.
+  # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
+  replica_addr: off
+
   # Maximum client connections, subject to the open-file limit.
   # Allowed: an integer from 1 to 1000000.
   max_clients: 10000
@@ -437,8 +451,8 @@ resp:
   # Allowed: true or false.
   cluster_redirect: false
 
-  # Address reported to Redis Cluster clients, for port mapping or certificates with names; off,
-  # port 0 or an empty host keep what resp.bind_addr gives.
+  # Address reported to Redis Cluster and Sentinel clients, for port mapping or certificates with
+  # names; off, port 0 or an empty host keep what resp.bind_addr gives.
   # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
   announce_addr: off
 
@@ -474,8 +488,8 @@ http:
   # Allowed: a list of up to 64 items, each a host name without a port, such as 'cache.example.org'.
   host_names: []
 
-  # Time a stopping node keeps serving after /readyz turns 503, so load balancers notice; skipped
-  # without peers or an HTTP listener.
+  # Time a stopping node keeps serving so that load balancers, Sentinel clients and cluster clients
+  # turn to other nodes; skipped without peers.
   # Allowed: a duration from 0 to 1m.
   drain_delay: 2s
 
