@@ -26,6 +26,7 @@ package final class RESPServer: Sendable {
     private struct Entrance: Sendable {
         let dialect: ClientDialect
         let isReplicaPort: Bool
+        let openedAt = SystemClock().monotonic
         /// As `CLIENT LIST` shows it.
         let address: String
         /// Whether it is a Unix socket, whose clients have no address of their own.
@@ -35,6 +36,8 @@ package final class RESPServer: Sendable {
 
     /// Of how many clients that are turned away it is made sure at a time that they can read why.
     private static let maximumLingeringCount = 16
+    /// For so long after the start, clients wait for the node to join instead of getting `LOADING`.
+    private static let joinPatience = Duration.seconds(1)
 
     /// Where the server listens, with the port that the system picked if it was asked to; `nil` with a Unix socket only.
     package var boundAddress: NodeAddress? { listener?.boundAddress }
@@ -176,9 +179,7 @@ package final class RESPServer: Sendable {
         }
         guard let slots else { return }
         administration.facilities.routing.begin(
-            ClientRouting.Drain(of: slots) { [weak directory] in
-                directory?.topology?.remoteMaster(of: $0)?.address
-            })
+            ClientRouting.Drain(of: slots) { [weak directory] in directory?.successor(for: $0) })
     }
 
     private func open(
@@ -214,6 +215,15 @@ package final class RESPServer: Sendable {
         _ socket: AcceptedSocket, at entrance: Entrance, on loop: EventLoop,
         _ administration: Administration
     ) {
+        if entrance.dialect != .sentinel, SystemClock().monotonic < entrance.openedAt + Self.joinPatience,
+            case let replica = administration.node.replica,
+            replica.ownership.localIndex == nil || !replica.servesUsers
+        {
+            _ = loop.schedule(after: .milliseconds(10)) { [self] isDue in
+                if isDue { receive(socket, at: entrance, on: loop, administration) }
+            }
+            return
+        }
         guard let number = counters.admitClient() else {
             return turnAway(socket, at: entrance, on: loop)
         }

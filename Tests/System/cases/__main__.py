@@ -63,6 +63,7 @@ CASES = {
         clients.clear_by_keys,
         clients.field_expiry,
         clients.sentinel_users,
+        clients.first_replies,
         binary_keys.binary_keys,
         notices.tracking_after_own_write,
         notices.events_in_transactions,

@@ -1,11 +1,13 @@
 """Cases of what client libraries expect of one Redis server."""
 
 import time
-from contextlib import closing
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
 
 from Tests.System.cases.stage import Stage
-from Tests.System.rig.node import wait_for
-from Tests.System.rig.resp import ErrorReply, RESPClient
+from Tests.System.rig.node import ANY_PORT, Host, wait_for
+from Tests.System.rig.ports import reserve_port
+from Tests.System.rig.resp import CheckError, ErrorReply, RESPClient
 
 MEBIBYTE = 1 << 20
 
@@ -93,3 +95,33 @@ def sentinel_users(stage: Stage) -> None:
         sentinel.expect([b"sentinel", [b"a", b"b"]], "ROLE")
         refusals = [refusal, sentinel.call("GET", "key")]
     stage.report(f"{refusals}", holds=all(isinstance(each, ErrorReply) for each in refusals))
+
+
+def first_replies(stage: Stage) -> None:
+    """A node that joins names the right master from the start, and lets a request wait for the join."""
+    cluster = stage.cluster(3)
+    question = ("SENTINEL", "get-master-addr-by-name", "mymaster")
+    resp, sentinel = reserve_port(), reserve_port()
+
+    def first_reply(port: int, request: tuple[str, ...]) -> object:
+        deadline = time.monotonic() + 10
+        while time.monotonic() < deadline:
+            with suppress(OSError, CheckError), closing(RESPClient(("127.0.0.1", port))) as client:
+                if (reply := client.call(*request)) is not None:
+                    return reply
+            time.sleep(0.001)
+        return None
+
+    for number in range(4):
+        with ThreadPoolExecutor() as pool:
+            named = pool.submit(first_reply, sentinel, question)
+            stored = pool.submit(first_reply, resp, ("SET", "key", "value"))
+            flags = ["--resp-sentinel-addr", f"127.0.0.1:{sentinel}"]
+            node = cluster.join(
+                f"late{number}", stage.binaries, ANY_PORT, Host("127.0.0.1", resp_port=resp), flags
+            )
+        cluster.settle()
+        settled = first_reply(sentinel, question)
+        replies = [named.result(), stored.result()]
+        stage.report(f"first replies: {replies}", holds=replies == [settled, "OK"])
+        cluster.leave(node)

@@ -3,6 +3,7 @@ import GridCommands
 import GridDeterminism
 import GridDriver
 import GridIdentity
+import GridLink
 import GridMembership
 import GridNode
 import GridPlacement
@@ -73,6 +74,17 @@ final class ClusterDirectory: Sendable {
     func findTopology(on plane: PlaneDriver, _ completion: @escaping (ClusterTopology?) -> Void) {
         let peers = node.replica.ownership.peers
         ask(book.withLock { $0.strangers(among: peers) }, on: plane) { completion(self.topology) }
+    }
+
+    /// Where a draining node sends a client for a slot; `nil` if no other node stays.
+    ///
+    /// That is the slot's master, unless it has started later than this node. In a rolling restart Lettuce may not have seen it return,
+    /// and fails a request that is redirected to an unknown address. So the node that has run longest takes its place.
+    func successor(for slot: KeySlot) -> NodeAddress? {
+        guard let master = topology?.remoteMaster(of: slot) else { return nil }
+        guard master.node.epoch > node.identity.node.epoch else { return master.address }
+        let staying = exchange.statuses.filter { $1.isReady && !$1.isDraining }
+        return staying.min { $0.key.epoch < $1.key.epoch }?.value.address ?? master.address
     }
 
     /// Carries out a survey; a share is that of the slots which clients are told this node is master of.

@@ -69,8 +69,9 @@ final class SentinelService: Sendable {
         }
     }
 
-    /// A node that drains is named only when all do.
+    /// A node that drains is named only when all do. A Sentinel that is starting names none, rather than another than its peers.
     private func choice(among statuses: [NodeID: ClientReport.Status]) -> MasterChoice {
+        guard exchange.isInformed else { return MasterChoice(candidates: []) }
         let ready = node.overview.members.compactMap {
             member -> (MasterChoice.Candidate, isDraining: Bool)? in
             guard let status = statuses[member.id], status.isReady, let address = status.address else {

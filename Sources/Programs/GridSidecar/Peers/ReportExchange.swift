@@ -21,6 +21,7 @@ final class ReportExchange: @unchecked Sendable {
     private let hub: ChannelHub
     private let reports: PeerReports
     private let local = Locked(ClientReport.Status())
+    private let hasHeardAll = Locked(false)
     private var queue = ReportQueue()
     private var waiters = Queue<(version: UInt64, completion: @Sendable () -> Void)>()
     private var onChange: @Sendable () -> Void = {}
@@ -43,6 +44,9 @@ final class ReportExchange: @unchecked Sendable {
     }
 
     var status: ClientReport.Status { local.withLock { $0 } }
+
+    /// Whether the node has joined, and has heard from the members that were there before it.
+    var isInformed: Bool { hasHeardAll.withLock { $0 } }
 
     /// It changes when the node renews its epoch.
     var localID: NodeID {
@@ -117,6 +121,10 @@ final class ReportExchange: @unchecked Sendable {
                 queue.end(with: member, answer == nil ? .silent : answer == .adopted ? .taken : .unwanted)
                 sendSoon()
             }
+        }
+        if !isInformed, status.isReady, Set(queue.listeners).isSubset(of: reports.statuses.keys) {
+            hasHeardAll.withLock { $0 = true }
+            onChange()
         }
         let version = queue.confirmedVersion
         while let first = waiters.elements.first, first.version <= version {

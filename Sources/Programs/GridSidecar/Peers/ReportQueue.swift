@@ -40,6 +40,9 @@ struct ReportQueue {
         peers.values.lazy.filter { $0.latest == .taken }.map(\.confirmedVersion).min() ?? version
     }
 
+    /// The members that take reports, or may; they send their own too.
+    var listeners: [NodeID] { peers.filter { $1.latest == .taken }.map(\.key) }
+
     var needsRetry: Bool { peers.values.contains(where: \.isResting) }
 
     mutating func setPeers(_ members: Set<NodeID>) {

@@ -30,6 +30,8 @@ APPS = {
     "sentinel": ["redis_py.py", "phpredis.php", "redis_rb.rb"],
     "cluster": ["redis_py.py", "phpredis.php", "redis_rb.rb", "node_redis.js", "valkey_glide.py"],
 }
+# node-redis 4 queues the calls for a crashed cluster node until that returns, with Valkey's cluster too.
+WAIT_FOR_CRASHED_NODE = {"node_redis, cluster"}
 
 
 class App:
@@ -143,6 +145,8 @@ def run(modes: Sequence[str], options: argparse.Namespace) -> list[str]:
         for title, stop in ("scale-down", cluster.leave), ("crash", cluster.kill):
             node = deployment.master()
             apps = [app for app in apps if app.mode != "plain" or node.name != "n0"]
+            if title == "crash":
+                apps = [app for app in apps if app.name not in WAIT_FOR_CRASHED_NODE]
             failures += observe(title, partial(stop, node), apps, node, is_crash=title == "crash")
         return failures
 

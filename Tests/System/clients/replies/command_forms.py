@@ -142,7 +142,8 @@ FORM_SETS = {
         "string": [
             *_PLAIN_FORMS["string"],
             f"SET string value ({_VALUE_CONDITION}) [GET]",
-            f"(DELEX string [({_VALUE_CONDITION})] | (DELEX string | SET string value) IFDEQ 12 | DIGEST string)",
+            f"(DELEX string [({_VALUE_CONDITION})] | (DELEX string | SET string value) IFDEQ 12"
+            " | DIGEST string)",
         ]
     },
 }
