@@ -313,3 +313,6 @@ runs:
   - scenario: Simulator/regressions/random-855129.json
     seed: 855129
     cause: the lineage of a member that had slept prevailed over that of a cluster which was founded during its sleep
+  - scenario: Simulator/regressions/random-857607.json
+    seed: 857607
+    cause: a node took its own stamps for proof that a jump of its wall clock was right

@@ -69,7 +69,9 @@ final class SentinelService: Sendable {
         }
     }
 
-    /// A node that drains is named only when all do. A Sentinel that is starting names none, rather than another than its peers.
+    /// A node that drains is named only when all do.
+    ///
+    /// A Sentinel that is starting names no master, because it might choose another one than its peers.
     private func choice(among statuses: [NodeID: ClientReport.Status]) -> MasterChoice {
         guard exchange.isInformed else { return MasterChoice(candidates: []) }
         let ready = node.overview.members.compactMap {
