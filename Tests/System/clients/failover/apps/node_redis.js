@@ -1,4 +1,5 @@
 // node-redis with its default settings.
+/* eslint-env node */
 "use strict";
 
 const { createClient, createCluster } = require("redis");
