@@ -14,12 +14,12 @@ struct FieldExpirySweep {
     mutating func sweep(_ shard: inout Shard, budget: Int, at now: WallTime, result: inout SweepResult)
         -> Bool
     {
-        guard shard.table.hasSeenFieldExpiry else { return true }
         // A page stays due until its hashes have no expired fields left.
-        while let number = shard.table.arena.firstPage(
-            from: pageNumber, where: { $0.fieldExpiry <= now.milliseconds })
-        {
-            guard result.visitedCount < budget else { return false }
+        while let number = shard.table.fieldExpiries.takeDuePage(from: pageNumber, at: now.milliseconds) {
+            guard result.visitedCount < budget else {
+                shard.table.fieldExpiries.note(now.milliseconds, onPage: number)
+                return false
+            }
             pageNumber = number
             // Storing one hash anew may move the others.
             for (key, fingerprint) in takeKeys(ofPage: number, &shard.table, at: now, result: &result) {
@@ -51,7 +51,7 @@ struct FieldExpirySweep {
             // The key stays in place while it is copied.
             keys.append(([UInt8](copying: unsafe entry.keyBytes.span), table.fingerprint(of: entry)))
         }
-        table.setFieldExpiry(next, ofPage: number)
+        table.fieldExpiries.note(next, onPage: number)
         return keys
     }
 }

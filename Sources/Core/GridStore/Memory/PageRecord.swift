@@ -15,8 +15,6 @@ struct PageRecord: BitwiseCopyable {
     var ends = PageEnds()
     /// The earliest stamp, packed, of a collection here that has many removal records; the greatest number for none.
     var removals = UInt64.max
-    /// No field of a hash here expires before, in milliseconds since 1970.
-    var fieldExpiry = UInt64.max
     /// The size of a place; for a large entry, of the whole page.
     var placeByteCount: UInt32 = 0
     var use = Use.none

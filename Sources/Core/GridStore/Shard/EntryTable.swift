@@ -48,7 +48,7 @@ struct EntryTable: ~Copyable {
     var observer: EntryEvent.Observer?
     var endObserver: LabelledEntries.EndObserver?
     var copyRecall: ShardedStore.CopyRecall?
-    private(set) var hasSeenFieldExpiry = false
+    var fieldExpiries = PageFieldExpiries()
     /// Whether an invalidated entry may lie where the ``InvalidationSweep`` has passed.
     var hasNewInvalidEntries = false
     private(set) var settings: ShardSettings
@@ -229,6 +229,7 @@ struct EntryTable: ~Copyable {
         retired.removeAll()
         budget.giveBack(budget.usedByteCount)
         arena.removeAll(budget: &budget)
+        fieldExpiries = PageFieldExpiries()
         index.removeAll()
         shared.tagIndexes.subtract(sums.tagIndexByteCounts)
         shared.pins.add(byteCount: -exchange(&pinnedByteCount, with: 0))
@@ -280,8 +281,7 @@ struct EntryTable: ~Copyable {
         let (spaces, target) = (arena.pages[number].keySpaces, arena.pageNumber(of: place))
         arena.pages[target].keySpaces |= spaces
         arena.pages[target].removals = min(arena.pages[target].removals, arena.pages[number].removals)
-        arena.pages[target].fieldExpiry = min(
-            arena.pages[target].fieldExpiry, arena.pages[number].fieldExpiry)
+        fieldExpiries.noteMove(from: number, to: target)
         retire(location.entry, at: reference, isReusable: false)
         return place
     }
@@ -297,15 +297,7 @@ struct EntryTable: ~Copyable {
 
     /// Takes note of when the next field of a hash expires, if one does.
     mutating func noteFieldExpiry(_ expiry: UInt64?, at location: HashIndex.Location) {
-        guard let expiry else { return }
-        let number = arena.pageNumber(of: location.reference)
-        (arena.pages[number].fieldExpiry, hasSeenFieldExpiry) = (
-            min(arena.pages[number].fieldExpiry, expiry), true
-        )
-    }
-
-    mutating func setFieldExpiry(_ expiry: UInt64, ofPage number: Int) {
-        arena.pages[number].fieldExpiry = expiry
+        if let expiry { fieldExpiries.note(expiry, onPage: arena.pageNumber(of: location.reference)) }
     }
 
     /// What time ends on a page; who looks at all its entries may correct that.
