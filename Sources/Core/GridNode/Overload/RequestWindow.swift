@@ -98,7 +98,9 @@ struct RequestWindow {
             return
         }
         // Growth shows in the answers only a round trip later, so it slows down as they get slower.
-        let quarterCount = remainder + (cost + 1) / 2 * (delay.exceeds(delay.longest, tenths: 1) ? 1 : 4)
+        // The fast answers of other peers then do not count, or the limit would outgrow the slow one before that shows.
+        let weight = delay.exceeds(time, tenths: 1) ? 1 : delay.exceeds(delay.longest, tenths: 1) ? 0 : 4
+        let quarterCount = remainder + (cost + 1) / 2 * weight
         (limit, remainder) = (min(limit + quarterCount / 4, bounds.upperBound), quarterCount % 4)
     }
 
