@@ -121,4 +121,4 @@ class RESPClient(Connection):
             return None if rest == b"-1" else [self.read() for _ in range(int(rest))]
         if kind == b":":
             return int(rest)
-        return ErrorReply(rest.decode()) if kind == b"-" else rest.decode()
+        return ErrorReply(rest.decode(errors="backslashreplace")) if kind == b"-" else rest.decode()
