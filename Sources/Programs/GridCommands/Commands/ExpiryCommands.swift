@@ -31,7 +31,7 @@ extension CommandTable {
     private static func changeExpiry(
         _ request: RESPRequest, unit: TimeUnit, after start: WallTime?, at now: WallTime
     ) throws(CommandError) -> KeyedCommand {
-        let condition = try expiryCondition(request)
+        let condition = request.count > 3 ? try expiryCondition(request) : .ifPresent
         guard let amount = request.integer(at: 2) else { throw .notAnInteger }
         guard let milliseconds = request.expiryMilliseconds(amount, unit: unit, after: start) else {
             throw .invalidExpiry(in: request)
@@ -42,11 +42,12 @@ extension CommandTable {
     }
 
     /// Reads `[NX | XX] [GT | LT]`: no expiry yet, an expiry already, an earlier one, a later one or none.
+    @inline(never)
     private static func expiryCondition(
         _ request: RESPRequest
     ) throws(CommandError) -> EntryUpdate.Condition {
         var (isAbsent, isPresent, isEarlier, isLater) = (false, false, false, false)
-        for index in 3..<max(3, request.count) {
+        for index in 3..<request.count {
             if request.isKeyword("NX", at: index) {
                 isAbsent = true
             } else if request.isKeyword("XX", at: index) {
