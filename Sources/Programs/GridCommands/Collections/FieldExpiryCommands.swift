@@ -13,7 +13,7 @@ enum FieldExpiryCommands {
         telling("hpttl", .milliseconds, isRelative: true),
         telling("hpexpiretime", .milliseconds, isRelative: false),
         .init("hgetdel", arity: -5, [.writes, .isFast], .hash, keys: .one, keyed: getAndDelete),
-        .init("hgetex", arity: -5, [.writes, .isFast], .hash, keys: .one, keyed: getAndExpire),
+        .init("hgetex", arity: -5, [.writes, .isFast], .hash, keys: .one, keyed: getAndExpire, refuseTime),
         .init("hpersist", arity: -5, [.writes, .isFast], .hash, keys: .one, keyed: persist),
         .init("hsetex", arity: -6, .addsQuickly, .hash, keys: .one, keyed: setAndExpire, refuseTime),
     ]
@@ -74,11 +74,13 @@ enum FieldExpiryCommands {
     /// `HGETEX key [EX seconds | PX milliseconds | EXAT time | PXAT time | PERSIST] FIELDS count field …`.
     private static func getAndExpire(_ request: RESPRequest, _ client: borrowing ClientState)
         throws(CommandError)
-        -> KeyedCommand
+        -> KeyedCommand?
     {
         let options = try FieldOptions(request, isForSet: false)
         try checkFields(after: options.end, in: request)
-        guard let time = try options.time(in: request, at: client.now) else {
+        let time: Int64?
+        do { time = try options.time(in: request, at: client.now) } catch { return nil }
+        guard let time else {
             return .operate(
                 CollectionOperation(.get, of: .hash, items: request, from: options.end + 2), client,
                 then: .values)
@@ -106,11 +108,12 @@ enum FieldExpiryCommands {
             client, then: .number)
     }
 
-    /// `HSETEX` with a bad time; Valkey looks at the key first.
+    /// `HSETEX` or `HGETEX` with a bad time; Valkey looks at the key first.
     private static func refuseTime(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
         -> CommandOutcome
     {
-        let (options, now) = (try FieldOptions(request, isForSet: true), client.now)
+        let options = try FieldOptions(request, isForSet: request.isKeyword("HSETEX", at: 0))
+        let now = client.now
         return .proceed([client.operate(CollectionOperation(.count, of: .hash), on: request.bytes(at: 1))]) {
             [request = request.copy] answers, client throws(CommandError) in
             let hasElements = try answers[0].collection.hadElements
