@@ -1,3 +1,4 @@
+private import GridCollections
 package import GridWire
 
 /// Which request of which trace a client says it acts for.
@@ -31,20 +32,15 @@ package struct TraceContext: Hashable, Sendable {
     }
 
     /// 32 hexadecimal digits.
-    package var traceID: String { Self.text(upper) + Self.text(lower) }
+    package var traceID: String { upper.paddedHexadecimal + lower.paddedHexadecimal }
 
     /// 16 hexadecimal digits.
-    package var parentID: String { Self.text(parent) }
+    package var parentID: String { parent.paddedHexadecimal }
 
     private static func number(_ text: Substring, digitCount: Int) -> UInt64? {
         let isWritten =
             text.utf8.count == digitCount && text.utf8.allSatisfy { "0123456789abcdef".utf8.contains($0) }
         return isWritten ? UInt64(text, radix: 16) : nil
-    }
-
-    private static func text(_ number: UInt64) -> String {
-        let digits = String(number, radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits
     }
 }
 

@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 package import GridIdentity
 package import GridPlacement
@@ -97,8 +98,7 @@ package struct ClusterTopology: Hashable, Sendable {
             hash.combine(node.name)
             hash.combine(part)
             hash.combine(role)
-            let digits = String(hash.value, radix: 16)
-            return String(repeating: "0", count: 16 - digits.count) + digits
+            return hash.value.paddedHexadecimal
         }
         return String(words.joined().prefix(40))
     }

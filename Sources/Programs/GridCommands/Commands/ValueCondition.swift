@@ -1,4 +1,5 @@
 private import CXXHash
+import GridCollections
 import GridReplication
 
 /// What `IFEQ`, `IFNE`, `IFDEQ` and `IFDNE` require of the present value of a key.
@@ -31,7 +32,6 @@ struct ValueCondition: Hashable, Sendable {
     /// XXH3 in 16 hexadecimal digits, as in Redis; clients compute it too.
     static func digest(of value: [UInt8]) -> String {
         // The function reads so many bytes, and keeps no pointer.
-        let digits = String(unsafe XXH3_64bits(value, value.count), radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits
+        unsafe XXH3_64bits(value, value.count).paddedHexadecimal
     }
 }

@@ -238,7 +238,7 @@ struct ServerReport {
             ("node_epoch", present.epoch),
             ("node_address", snapshot.identity.address),
             ("ready", overview.isReady ? 1 : 0),
-            ("view_hash", Self.hexadecimal(overview.viewHash)),
+            ("view_hash", overview.viewHash.paddedHexadecimal),
             ("live_members", overview.liveMemberCount),
             ("known_members", overview.members.count),
             ("member_failures", snapshot.crashCount),
@@ -325,10 +325,5 @@ struct ServerReport {
     private static func padded(_ number: Int, digitCount: Int) -> String {
         let digits = "\(number)"
         return String(repeating: "0", count: max(0, digitCount - digits.count)) + digits
-    }
-
-    private static func hexadecimal(_ number: UInt64) -> String {
-        let digits = String(number, radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits
     }
 }

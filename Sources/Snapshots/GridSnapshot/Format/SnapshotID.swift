@@ -1,3 +1,4 @@
+private import GridCollections
 package import GridDeterminism
 private import GridVersioning
 
@@ -39,10 +40,7 @@ package struct SnapshotID: Hashable, Comparable, Sendable, CustomStringConvertib
 
     package var time: WallTime { HybridTimestamp(packed: rawValue).wall }
 
-    package var description: String {
-        let digits = String(rawValue, radix: 16)
-        return String(repeating: "0", count: Self.digitCount - digits.count) + digits
-    }
+    package var description: String { rawValue.paddedHexadecimal }
 
     package static func < (left: SnapshotID, right: SnapshotID) -> Bool { left.rawValue < right.rawValue }
 
