@@ -7,7 +7,7 @@ package final class ClientRouting: Sendable {
     package struct Drain: Sendable {
         /// Those that it has been master of.
         let slots: SlotSet
-        /// The present master of a slot; `nil` if no other node stays.
+        /// The node that serves a slot instead; `nil` if no other node stays.
         let master: @Sendable (KeySlot) -> NodeAddress?
 
         package init(of slots: SlotSet, master: @escaping @Sendable (KeySlot) -> NodeAddress?) {

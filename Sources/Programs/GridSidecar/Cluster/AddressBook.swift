@@ -2,7 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridReplication
 
-/// Where other members serve clients, and whom to ask again.
+/// Where the members that have not reported it serve clients, and whom to ask again.
 ///
 /// An address holds for a whole life of a member, so each is asked for only until it is known.
 struct AddressBook: Sendable {

@@ -34,7 +34,7 @@ final class ClusterDirectory: Sendable {
         plane.loop.submit { [self] in
             let timer = LoopTimer(on: plane.loop)
             timer.onFire = { [self] in
-                let (now, peers) = (SystemClock().monotonic, node.replica.ownership.peers)
+                let (now, peers) = (SystemClock().monotonic, peersWithoutReport)
                 ask(book.withLock { $0.takeDue(among: peers, at: now) }, on: plane) {}
                 timer.arm(at: now + AddressBook.retryInterval)
             }
@@ -72,7 +72,7 @@ final class ClusterDirectory: Sendable {
 
     /// The same, after members that have just joined were asked; `completion` runs on the plane's loop.
     func findTopology(on plane: PlaneDriver, _ completion: @escaping (ClusterTopology?) -> Void) {
-        let peers = node.replica.ownership.peers
+        let peers = peersWithoutReport
         ask(book.withLock { $0.strangers(among: peers) }, on: plane) { completion(self.topology) }
     }
 
@@ -94,6 +94,12 @@ final class ClusterDirectory: Sendable {
     ) {
         guard case .share(let whole, nil) = survey else { return plane.perform(survey, completion) }
         findTopology(on: plane) { plane.perform(.share(whole, slots: $0?.localSlots), completion) }
+    }
+
+    /// The members whose address has to be asked for: those of older releases, and those that have only just joined.
+    private var peersWithoutReport: [NodeID] {
+        let statuses = exchange.statuses
+        return node.replica.ownership.peers.filter { statuses[$0]?.address == nil }
     }
 
     private func ask(_ members: [NodeID], on plane: PlaneDriver, _ completion: @escaping () -> Void) {
