@@ -15,11 +15,8 @@ struct FieldExpirySweep {
         -> Bool
     {
         // A page stays due until its hashes have no expired fields left.
-        while let number = shard.table.fieldExpiries.takeDuePage(from: pageNumber, at: now.milliseconds) {
-            guard result.visitedCount < budget else {
-                shard.table.fieldExpiries.note(now.milliseconds, onPage: number)
-                return false
-            }
+        while let number = shard.table.fieldExpiries.duePage(from: pageNumber, at: now.milliseconds) {
+            guard result.visitedCount < budget else { return false }
             pageNumber = number
             // Storing one hash anew may move the others.
             for (key, fingerprint) in takeKeys(ofPage: number, &shard.table, at: now, result: &result) {
@@ -51,7 +48,7 @@ struct FieldExpirySweep {
             // The key stays in place while it is copied.
             keys.append(([UInt8](copying: unsafe entry.keyBytes.span), table.fingerprint(of: entry)))
         }
-        table.fieldExpiries.note(next, onPage: number)
+        table.fieldExpiries.reset(page: number, to: next)
         return keys
     }
 }

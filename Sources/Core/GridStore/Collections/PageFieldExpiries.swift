@@ -15,10 +15,11 @@ struct PageFieldExpiries {
         if source < times.count { note(times[source], onPage: target) }
     }
 
-    /// Forgets the time of the first page from `number` on that is due; returns that page.
-    mutating func takeDuePage(from number: Int, at milliseconds: UInt64) -> Int? {
-        guard let due = times.dropFirst(number).firstIndex(where: { $0 <= milliseconds }) else { return nil }
-        times[due] = .max
-        return due
+    /// The first page from `number` on that is due.
+    func duePage(from number: Int, at milliseconds: UInt64) -> Int? {
+        times.dropFirst(number).firstIndex { $0 <= milliseconds }
     }
+
+    /// Replaces the time of a page that was due.
+    mutating func reset(page number: Int, to expiry: UInt64) { times[number] = expiry }
 }
