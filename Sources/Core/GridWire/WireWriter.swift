@@ -35,6 +35,10 @@ package struct WireWriter: Sendable {
     package mutating func write(_ value: UInt64) { writeBigEndian(value) }
 
     /// Writes two integers in one step, which takes half as long.
+    package mutating func write(_ first: UInt8, _ second: UInt8) {
+        writeBigEndian(UInt16(first) << 8 | UInt16(second))
+    }
+
     package mutating func write(_ first: UInt64, _ second: UInt64) {
         writeBigEndian(UInt128(first) << 64 | UInt128(second))
     }

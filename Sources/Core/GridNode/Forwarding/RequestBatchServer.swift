@@ -157,7 +157,8 @@ struct RequestBatchServer: ~Copyable {
         updatingWith authority: Authority?, from link: LinkID, over rpc: inout PeerRPC, at wall: WallTime
     ) throws(WireError) {
         var task: RequestBatch.Task = try reader.readTag("batched request")
-        var isWelcome = replies.count < Self.maximumByteCount && !key.isEmpty
+        let start = replies.count
+        var isWelcome = start < Self.maximumByteCount && !key.isEmpty
         var (isAnswered, isNear) = (false, false)
         if _slowPath(task == .nearFloor) {
             let floor = try reader.readVersion()
@@ -186,7 +187,6 @@ struct RequestBatchServer: ~Copyable {
             let operand = try reader.readOperand(of: rule)
             if _slowPath(mayBePostponed), postponeDecision(on: link, of: rpc.links) { return }
             guard isWelcome, var authority else { break }
-            let start = replies.count
             defer { decidedByteCount = replies.count &- start }
             authority.isOrdered = !(isNear && rule.isRead)
             var decision = executor.decision(rule, at: wall)
@@ -212,7 +212,6 @@ struct RequestBatchServer: ~Copyable {
             readClock()
             if mayBePostponed, postponeDecision(on: link, of: rpc.links) { return }
             guard isWelcome, let authority else { break }
-            let start = replies.count
             defer { decidedByteCount = replies.count &- start }
             do throws(OperationFailure) {
                 let outcome = try executor.execute(

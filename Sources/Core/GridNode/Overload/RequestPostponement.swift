@@ -9,7 +9,7 @@ import GridVersioning
 /// but then a wrong clock could fail every one.
 struct RequestPostponement {
     /// A value up to this length is sent unless its request is late.
-    static let smallByteCount = RequestSize.smallByteCount
+    static var smallByteCount: Int { RequestSize.smallByteCount }
     /// A longer value is never sent at the first attempt.
     private static let largeByteCount = 256 << 10
     /// From so many unsent bytes on a connection only small values are sent on it.

@@ -13,15 +13,15 @@ extension WireWriter {
     /// Writes everything of an update but its key.
     package mutating func write(_ rule: UpdateRule, operand: Span<UInt8>) {
         write(rule.condition)
-        write(rule.labelling.rawValue << 1 | (rule.reportsPrevious ? 1 : 0))
+        let flags = rule.labelling.rawValue << 1 | (rule.reportsPrevious ? 1 : 0)
         switch rule.expiry {
-        case .never: write(UInt8(0))
-        case .keep: write(UInt8(1))
+        case .never: write(flags, 0)
+        case .keep: write(flags, 1)
         case .at(let time):
-            write(UInt8(2))
+            write(flags, 2)
             write(time.milliseconds)
         case .keepOrBegin(let time):
-            write(UInt8(3))
+            write(flags, 3)
             write(time.milliseconds)
         }
         switch rule.action {

@@ -2,11 +2,13 @@
 ///
 /// Back-pressure needs that length before the answer travels. So the first attempt of a request may end as
 /// ``OperationFailure/postponed(_:)``, which tells it.
+@usableFromInline
 package struct RequestSize: Hashable, Sendable {
     /// A request that moves more bytes is large.
+    @inlinable
     package static var smallByteCount: Int { 4 << 10 }
 
-    private let rawValue: UInt32
+    @usableFromInline let rawValue: UInt32
 
     /// The caller would not begin the request again, so it must not be postponed.
     package static var ignored: RequestSize { RequestSize(rawValue: 0) }
@@ -17,8 +19,10 @@ package struct RequestSize: Hashable, Sendable {
 
     private init(rawValue: UInt32) { self.rawValue = rawValue }
 
+    @inlinable
     package var isUnknown: Bool { rawValue == 1 }
 
+    @inlinable
     package var isKnown: Bool { rawValue > 1 }
 
     /// The length of the answer, or 0 if it is not known.

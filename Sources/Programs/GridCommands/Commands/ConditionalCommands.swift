@@ -76,7 +76,7 @@ enum ConditionalCommands {
         let end = 2 + 2 * Int(count)
         guard end <= request.count else { throw .syntax }
         let options = try StringOptions(request, in: end..<request.count, for: .set, at: client.now)
-        guard !options.returnsPrevious, options.valueCondition == nil else { throw .syntax }
+        guard !options.returnsPrevious, options.valueConditionIndex == nil else { throw .syntax }
         let (pairs, rule) = (
             CommandTable.latestPairs(of: request, in: 2..<end),
             UpdateRule(.store, expiry: options.expiry ?? client.defaultExpiry)

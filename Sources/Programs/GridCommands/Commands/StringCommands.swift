@@ -19,7 +19,7 @@ extension CommandTable {
         -> KeyedCommand?
     {
         let options = try StringOptions(request, from: 3, for: .set, at: client.now)
-        guard options.valueCondition == nil else { return nil }
+        guard options.valueConditionIndex == nil else { return nil }
         return .change(options.rule(for: client), operandAt: 2, then: options.reply)
     }
 
@@ -30,7 +30,8 @@ extension CommandTable {
         let options = try StringOptions(request, from: 3, for: .set, at: client.now)
         let update = EntryUpdate(
             key: request.bytes(at: 1), options.rule(for: client), operand: request.bytes(at: 2))
-        let (condition, reply) = (options.valueCondition, options.reply)
+        let condition = options.valueConditionIndex.flatMap { ValueCondition(request, at: $0) }
+        let reply = options.reply
         return try Rehearsal.ofOneCommand([update.key], &client) { client in
             .proceed([.orderedRead(key: update.key)]) { answers, client throws(CommandError) in
                 guard answers[0].entry?.kind == nil else { throw .wrongType }

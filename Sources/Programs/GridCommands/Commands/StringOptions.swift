@@ -17,7 +17,10 @@ struct StringOptions: Hashable, Sendable {
     }
 
     private(set) var condition: EntryUpdate.Condition = .always
-    private(set) var valueCondition: ValueCondition?
+    /// Where a ``ValueCondition`` stands in the request.
+    ///
+    /// Holding the condition itself would cost every `SET` a retain and a release.
+    private(set) var valueConditionIndex: Int?
     private(set) var returnsPrevious = false
     /// What was said about the expiry, if anything.
     private(set) var expiry: EntryUpdate.ExpiryChange?
@@ -46,10 +49,10 @@ struct StringOptions: Hashable, Sendable {
                 continue
             }
             guard let next = Self.expiryKind(request, at: index, for: command) else {
-                guard command == .set, index + 1 < end, condition == .always, valueCondition == nil,
-                    let found = ValueCondition(request, at: index)
+                guard command == .set, index + 1 < end, condition == .always, valueConditionIndex == nil,
+                    ValueCondition.isKeyword(in: request, at: index)
                 else { throw .syntax }
-                (valueCondition, index) = (found, index + 2)
+                (valueConditionIndex, index) = (index, index + 2)
                 continue
             }
             guard kind == nil || kind == next else { throw .syntax }
@@ -68,9 +71,9 @@ struct StringOptions: Hashable, Sendable {
 
     /// Takes an option of `SET` that is not about the expiry; `false` when it is none, or contradicts another.
     private mutating func readFlag(_ request: RESPRequest, at index: Int) -> Bool {
-        if request.isKeyword("NX", at: index), condition != .ifPresent, valueCondition == nil {
+        if request.isKeyword("NX", at: index), condition != .ifPresent, valueConditionIndex == nil {
             condition = .ifAbsent
-        } else if request.isKeyword("XX", at: index), condition != .ifAbsent, valueCondition == nil {
+        } else if request.isKeyword("XX", at: index), condition != .ifAbsent, valueConditionIndex == nil {
             condition = .ifPresent
         } else if request.isKeyword("GET", at: index) {
             returnsPrevious = true

@@ -11,7 +11,7 @@ enum TagCommands {
             throw CommandError("ERR syntax error; write TAG.SET key value [options] TAGS tag [tag ...]")
         }
         let options = try StringOptions(request, in: 3..<end, for: .set, at: client.now)
-        guard options.valueCondition == nil else { throw .syntax }
+        guard options.valueConditionIndex == nil else { throw .syntax }
         let label = EntryLabel(tags: try tags(in: request, from: end + 1, atMost: EntryLabel.maximumTagCount))
         var update = EntryUpdate(
             key: request.bytes(at: 1), condition: options.condition, value: request.bytes(at: 2),

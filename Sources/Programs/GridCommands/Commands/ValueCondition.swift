@@ -12,13 +12,15 @@ struct ValueCondition: Hashable, Sendable {
 
     /// Reads the keyword at `index` and the argument behind it; `nil` if that is no such keyword.
     init?(_ request: RESPRequest, at index: Int) {
+        guard Self.isKeyword(in: request, at: index), index + 1 < request.count else { return nil }
         isOfDigest = request.isKeyword("IFDEQ", at: index) || request.isKeyword("IFDNE", at: index)
         isEquality = request.isKeyword("IFEQ", at: index) || request.isKeyword("IFDEQ", at: index)
-        guard isOfDigest || isEquality || request.isKeyword("IFNE", at: index), index + 1 < request.count
-        else {
-            return nil
-        }
         operand = request.bytes(at: index + 1)
+    }
+
+    static func isKeyword(in request: RESPRequest, at index: Int) -> Bool {
+        request.isKeyword("IFEQ", at: index) || request.isKeyword("IFNE", at: index)
+            || request.isKeyword("IFDEQ", at: index) || request.isKeyword("IFDNE", at: index)
     }
 
     /// `value` is `nil` for a missing key, which differs from everything.
