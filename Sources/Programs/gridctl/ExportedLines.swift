@@ -41,30 +41,29 @@ struct ExportedLines {
 
     /// The type, and the elements as objects with a member or field and its value or score.
     private static func fields(ofCollection flat: [UInt8], _ kind: CollectionKind) -> [DocumentValue.Field] {
-        let hasValues = kind == .hash || kind == .sortedSet
         let listing = CollectionOperation.listing(of: kind, .withExpiries)
         var copy = CollectionCopy(kind, flat: flat)
         let result = copy?.carryOut(listing.bytes, limit: Int(UInt32.max)).result
-        let (items, hasExpiries) = (result?.copiedItems ?? [], kind == .hash && result?.number == 1)
-        let elements = stride(from: 0, to: items.count, by: hasExpiries ? 3 : hasValues ? 2 : 1).map {
-            index -> DocumentValue in
-            switch kind {
-            case .hash:
-                let expiry = hasExpiries ? UInt64(String(decoding: items[index + 2], as: UTF8.self)) ?? 0 : 0
-                return .map(
-                    [field("field", items[index]), field("value", items[index + 1])]
-                        + (expiry == 0 ? [] : [.init("expires_at_ms", .number(expiry))]))
-            case .set: return .map([field("member", items[index])])
-            case .list: return .map([field("value", items[index])])
-            case .sortedSet:
-                let bytes = items[index + 1]
-                return .map([
-                    field("member", items[index]),
-                    .init("score", .text("\(Score(bytes: bytes.span)?.number ?? 0)")),
-                ])
+        let elements = result.map { Self.elements(of: kind, listed: $0) } ?? []
+        return [.init("type", .text(kind.typeName)), .init("elements", .list(elements))]
+    }
+
+    private static func elements(of kind: CollectionKind, listed result: CollectionResult) -> [DocumentValue]
+    {
+        switch kind {
+        case .hash:
+            result.listedFields.map { name, value, expiry in
+                let expiries: [DocumentValue.Field] =
+                    expiry.map { [.init("expires_at_ms", .number($0))] } ?? []
+                return .map([field("field", name), field("value", value)] + expiries)
+            }
+        case .set: result.copiedItems.map { .map([field("member", $0)]) }
+        case .list: result.copiedItems.map { .map([field("value", $0)]) }
+        case .sortedSet:
+            result.listedScores.map {
+                .map([field("member", $0.member), .init("score", .text("\($0.score)"))])
             }
         }
-        return [.init("type", .text(kind.typeName)), .init("elements", .list(elements))]
     }
 
     private static func field(_ name: String, _ bytes: [UInt8]) -> DocumentValue.Field {

@@ -3,28 +3,15 @@ import GridStore
 
 // Between the values of payloads and the collections of the store.
 extension RedisValue {
-    /// The collection of which ``CollectionOperation/listing(of:_:)`` has told these items.
-    init(_ kind: CollectionKind, listed items: [[UInt8]], withExpiries: Bool) {
-        let width = withExpiries ? 3 : 2
-        let starts = stride(from: 0, through: items.count - width, by: width)
-        switch kind {
-        case .list: self = .list(items)
-        case .set: self = .set(items)
-        case .hash:
-            self = .hash(
-                starts.map { index in
-                    let expiry =
-                        withExpiries ? UInt64(String(decoding: items[index + 2], as: UTF8.self)) : nil
-                    return Field(
-                        name: items[index], value: items[index + 1], expiry: expiry == 0 ? nil : expiry)
-                })
-        case .sortedSet:
-            self = .sortedSet(
-                starts.map { index in
-                    let score = items[index + 1]
-                    return ScoredMember(member: items[index], score: Score(bytes: score.span)?.number ?? 0)
-                })
-        }
+    /// The collection of which ``CollectionOperation/listing(of:_:)`` has this result.
+    init(_ kind: CollectionKind, listed result: CollectionResult) {
+        self =
+            switch kind {
+            case .list: .list(result.copiedItems)
+            case .set: .set(result.copiedItems)
+            case .hash: .hash(result.listedFields.map(Field.init))
+            case .sortedSet: .sortedSet(result.listedScores.map(ScoredMember.init))
+            }
     }
 
     /// The operation that makes a key hold this collection.

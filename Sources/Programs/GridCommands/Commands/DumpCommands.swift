@@ -64,14 +64,11 @@ struct DumpCommands {
                 if answers[0].update.collection?.status == .wrongKind, readCount < maximumReadCount {
                     return dump(read, readCount: readCount + 1, write)
                 }
-                let result = try answers[0].collection
-                let (items, withExpiries) = (result.copiedItems, kind == .hash && result.number == 1)
-                if items.isEmpty {
+                let value = RedisValue(kind, listed: try answers[0].collection)
+                if value.elementCount == 0 {
                     client.reply.writeNull()
                 } else {
-                    write(
-                        DumpPayload(RedisValue(kind, listed: items, withExpiries: withExpiries)), entry,
-                        &client)
+                    write(DumpPayload(value), entry, &client)
                 }
                 return .replied
             }

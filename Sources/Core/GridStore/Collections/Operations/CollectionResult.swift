@@ -68,6 +68,25 @@ package struct CollectionResult: Hashable, Sendable {
         return copies
     }
 
+    /// The fields of a hash that was listed `withExpiries`; an expiry is in milliseconds since 1970.
+    package var listedFields: [(name: [UInt8], value: [UInt8], expiry: UInt64?)] {
+        // The number tells whether each field has a third item, which is 0 for a field that does not expire.
+        let (items, width) = (copiedItems, number == 1 ? 3 : 2)
+        return stride(from: 0, through: items.count - width, by: width).map { index in
+            let expiry = width == 3 ? UInt64(String(decoding: items[index + 2], as: UTF8.self)) : nil
+            return (items[index], items[index + 1], expiry == 0 ? nil : expiry)
+        }
+    }
+
+    /// The members of a sorted set that was listed.
+    package var listedScores: [(member: [UInt8], score: Double)] {
+        let items = copiedItems
+        return stride(from: 0, through: items.count - 2, by: 2).map { index in
+            let score = items[index + 1]
+            return (items[index], Score(bytes: score.span)?.number ?? 0)
+        }
+    }
+
     /// Removes and returns the first item.
     package mutating func takeFirstItem() -> [UInt8] {
         let (item, end): ([UInt8], Int) = ByteView.lend(items.span) { bytes in
