@@ -40,8 +40,11 @@ extension GridcachedTests {
             defer { withExtendedLifetime(nodes) {} }
             var delays: [TimeInterval] = []
             for victim in [3, 2] where delays.isEmpty || delays.min() ?? 0 > 0.5 {
+                let client = try await nodes[0].connect()
                 let end = Date()
                 nodes[victim].send(SIGKILL)
+                // Over QUIC only a packet can be refused, and the next probe may be a second away.
+                _ = try client.call("DBSIZE")
                 let name = "member=\(["alpha", "beta", "gamma", "delta"][victim])"
                 delays.append(try await Self.time(of: "member.died", name, after: end, in: nodes[0]))
             }
