@@ -12,8 +12,8 @@ extension GridCache {
     /// A lower limit evicts what was not used lately, a little at a time, so that requests do not wait for it. It returns when that is done.
     /// A restart begins with ``Options/memoryLimitInBytes`` again.
     ///
-    /// - Throws: ``GridCacheError/invalidOptions(_:)`` with the limits that are possible: the largest value must fit into each shard, and
-    ///   an index does not shrink.
+    /// - Throws: ``GridCacheError/invalidOptions(_:)`` with the limits that are possible: the largest value must still fit, and each
+    ///   shard needs some memory.
     /// - Complexity: O(what is evicted).
     public func setMemoryLimit(_ byteCount: Int) throws(GridCacheError) {
         guard !replica.store.setMemoryLimit(byteCount, at: wall) else { return }

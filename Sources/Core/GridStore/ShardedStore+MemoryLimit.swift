@@ -8,9 +8,9 @@ extension ShardedStore {
 
     /// The limits that ``setMemoryLimit(_:at:)`` takes at the moment.
     ///
-    /// The largest value has to fit into each shard beside the index as it is.
+    /// The largest value has to fit into each shard beside the index as it is, or else into half of the store.
     package var possibleMemoryLimits: ClosedRange<Int> {
-        let least = shards.sum { $0.table.leastLimitInBytes }
+        let least = memory.leastLimitInBytes
         return least...max(least, StoreConfiguration.maximumShardByteCount * shards.count)
     }
 

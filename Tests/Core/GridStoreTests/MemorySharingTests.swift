@@ -169,6 +169,27 @@ struct MemorySharingTests {
         }
     }
 
+    @Test(
+        "A full store can be lowered to a half and to a tenth, and still takes its largest value",
+        arguments: [2, 10])
+    func loweredLimit(divisor: Int) throws {
+        let (limit, largest) = (128 << 20, noise(byteCount: 2_500_000, seed: 1))
+        let store = makeStore(memoryLimitInBytes: limit, shardCount: 16, maximumValueByteCount: 4_000_000)
+        let small = Array(largest.prefix(8_000))
+        for number in 0..<18_000 { try store.put(small, bytes("old \(number)"), version(0)) }
+
+        try #require(store.setMemoryLimit(limit / divisor, at: start), "\(store.possibleMemoryLimits)")
+
+        for round in 0..<20 {
+            for number in 0..<200 { try store.put(small, bytes("new \(round) \(number)"), version(0)) }
+            try store.put(largest, bytes("large \(round)"), version(0))
+            #expect(store.get(bytes("large \(round)")) == largest)
+            #expect(store.statistics.accountedByteCount <= limit / divisor)
+        }
+        #expect(store.statistics.accountedByteCount > limit / divisor / 2)
+        store.checkInvariants()
+    }
+
     @Test("Nothing is lost of the limit while several threads write, sweep and change it")
     func concurrentSharing() async {
         let store = makeStore(memoryLimitInBytes: 2 << 20, shardCount: 4, maximumValueByteCount: 10_000)

@@ -11,6 +11,8 @@ import Synchronization
 /// No memory is held back for a shard. Up to its guarantee, which has room for the largest value, a shard overdraws an empty
 /// reserve instead of evicting. The writer repays that from other shards after it has unlocked its own. So does a shard whose entries are pinned,
 /// beyond its guarantee; if no other shard can repay that, the store stays above its limit and its ``Admission`` refuses writes.
+///
+/// A lowered limit may leave each shard less than the largest value takes. A shard then borrows the room for such a value from the others.
 struct MemoryLimit: ~Copyable, Sendable {
     let pool: MemoryPool
     private let shards: [LockedShard]
@@ -41,6 +43,15 @@ struct MemoryLimit: ~Copyable, Sendable {
 
     /// The highest limit that there was.
     var greatestLimitInBytes: Int { greatestLimit.load(ordering: .relaxed) }
+
+    /// How far the limit can be lowered at the moment.
+    var leastLimitInBytes: Int {
+        let needs = shards.map { shard in
+            shard.withLock { (value: $0.table.leastLimitInBytes, share: $0.table.leastShareInBytes) }
+        }
+        let (largestValue, share) = (needs.map(\.value).max() ?? 0, needs.map(\.share).max() ?? 0)
+        return min(needs.reduce(0) { $0 + $1.value }, max(2 * largestValue, share * shards.count))
+    }
 
     func setLimit(_ byteCount: Int, at now: WallTime) {
         reserve.add(byteCount - limit.exchange(byteCount, ordering: .relaxed))
@@ -80,7 +91,12 @@ struct MemoryLimit: ~Copyable, Sendable {
     @inline(never)
     private func repay(at now: WallTime) {
         var debt = reserve.takeOverdraft()
-        collect(&debt, at: now) { $0.table.leastLimitInBytes }
+        // A shard that repaid its own loan would evict the entry that it has borrowed for.
+        let borrowers = shards.filter { shard in shard.withLock { takeLoan(of: &$0) } }.map(\.number)
+        func kept(_ byteCount: Int, by shard: inout Shard) -> Int {
+            borrowers.contains(shard.table.number) ? shard.table.leastLimitInBytes : byteCount
+        }
+        collect(&debt, at: now) { kept($0.table.keptLimitInBytes, by: &$0) }
         guard debt > 0 else { return }
         asideByteCount.withLock { aside in
             let byteCount = min(aside, debt)
@@ -88,10 +104,18 @@ struct MemoryLimit: ~Copyable, Sendable {
             aside -= byteCount
             debt -= byteCount
         }
-        collect(&debt, at: now) { $0.table.guaranteeInBytes }
+        collect(&debt, at: now) { kept($0.table.guaranteeInBytes, by: &$0) }
         // Large tables can make the guarantees add up to more than the limit.
         collect(&debt, at: now) { _ in 0 }
         if debt > 0 { reserve.noteUnpaid(debt) }
+    }
+
+    /// Whether a shard has borrowed; the loan stays noted if its overdraft is left to a later call.
+    private func takeLoan(of shard: inout Shard) -> Bool {
+        guard shard.table.hasLoan else { return false }
+        shard.table.hasLoan = reserve.hasOverdraft
+        shard.table.renewGuarantee()
+        return true
     }
 
     /// Pays off `debt` with what shards have beyond their `kept` bytes, beginning with the one that has most.

@@ -51,6 +51,8 @@ struct EntryTable: ~Copyable {
     var fieldExpiries = PageFieldExpiries()
     /// Whether an invalidated entry may lie where the ``InvalidationSweep`` has passed.
     var hasNewInvalidEntries = false
+    /// Whether other shards have yet to make up for an entry that exceeds this one's share; see ``borrowMemory()``.
+    var hasLoan = false
     private(set) var settings: ShardSettings
     private(set) var arena: EntryArena
     private(set) var index: HashIndex
@@ -565,16 +567,29 @@ struct EntryTable: ~Copyable {
             (fixedByteCount + settings.largestValueEntryByteCount) * 32 / 31 + 1)
     }
 
-    /// What the shard may take from others: its least limit, but no more than an equal share, so that all can have it at once.
+    /// Whether the limit of the store was lowered so far that not all shards can hold the largest value at once.
+    private var isSqueezed: Bool {
+        settings.equalShareInBytes < min(settings.initialShareInBytes, leastLimitInBytes)
+    }
+
+    /// What the shard does not give up for others.
+    var keptLimitInBytes: Int { isSqueezed ? settings.equalShareInBytes / 2 : leastLimitInBytes }
+
+    /// The least equal share: the half of it that the shard keeps has room for entries beside the tables that do not shrink.
+    var leastShareInBytes: Int {
+        max(32 * arena.pageByteCount, 3 * (arena.tableByteCount + directory.overflows.byteCount))
+    }
+
+    /// What the shard may take from others: its kept limit, but no more than an equal share, so that all can have it at once.
     ///
     /// Tables that remain from a time when the shard was much larger come on top.
     var guaranteeInBytes: Int {
         let share = settings.equalShareInBytes
-        return min(leastLimitInBytes, share + max(0, arena.tableByteCount - share / 8))
+        return min(keptLimitInBytes, share + max(0, arena.tableByteCount - share / 8))
     }
 
     /// What others could have if need be.
-    var spareByteCount: Int { max(0, budget.limitInBytes - leastLimitInBytes) }
+    var spareByteCount: Int { max(0, budget.limitInBytes - keptLimitInBytes) }
 
     /// Adapts to what an equal share is after the limit of the store has changed.
     mutating func setEqualShare(_ byteCount: Int) {
@@ -585,6 +600,13 @@ struct EntryTable: ~Copyable {
     /// Adapts the guarantee of the budget to index and tables as they are.
     mutating func renewGuarantee(atMost byteCount: Int = .max) {
         budget.setGuarantee(min(guaranteeInBytes, byteCount), equalShareInBytes: settings.equalShareInBytes)
+    }
+
+    /// Lets a squeezed shard overdraw for the largest value, until its guarantee is renewed.
+    mutating func borrowMemory() {
+        guard isSqueezed else { return }
+        hasLoan = true
+        budget.setGuarantee(leastLimitInBytes, equalShareInBytes: settings.equalShareInBytes)
     }
 
     /// Gives back what is not in use.

@@ -337,6 +337,7 @@ struct Shard: ~Copyable {
     private mutating func canHold(byteCount: Int) -> Bool {
         if byteCount <= evictor.largestEntryByteCount(in: table) { return true }
         table.renewGuarantee()
+        table.borrowMemory()
         return byteCount <= evictor.largestEntryByteCount(in: table)
     }
 

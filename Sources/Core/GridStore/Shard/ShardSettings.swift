@@ -5,6 +5,8 @@ struct ShardSettings: Sendable {
     let hasher: KeyHasher
     /// What each shard would have if the memory were divided evenly.
     var equalShareInBytes: Int
+    /// What that was at first; the number of shards and the size of pages were chosen for it.
+    let initialShareInBytes: Int
     let pageByteCount: Int
     let maximumValueByteCount: Int
     let shardCount: Int
@@ -17,6 +19,7 @@ struct ShardSettings: Sendable {
             configuration.shardCount, memoryLimitInBytes: configuration.memoryLimitInBytes)
         hasher = KeyHasher(seed: configuration.hashSeed)
         equalShareInBytes = configuration.memoryLimitInBytes / shardCount
+        initialShareInBytes = equalShareInBytes
         pageByteCount = Self.pageByteCount(limitInBytes: equalShareInBytes)
         maximumValueByteCount = configuration.maximumValueByteCount
         self.shardCount = shardCount
@@ -25,7 +28,11 @@ struct ShardSettings: Sendable {
     }
 
     /// The largest entry that is taken, header and key included: index and tables need the rest of the share.
-    var maximumEntryByteCount: Int { equalShareInBytes / 4 * 3 }
+    ///
+    /// A lowered limit does not exclude a value that was allowed before.
+    var maximumEntryByteCount: Int {
+        max(equalShareInBytes / 4 * 3, min(initialShareInBytes / 4 * 3, largestValueEntryByteCount))
+    }
 
     /// What the largest value takes, with the longest key.
     var largestValueEntryByteCount: Int {
