@@ -74,6 +74,7 @@ final class CredentialTests {
         }
 
         #expect(try url("eu-west-1") == "https://sts.eu-west-1.amazonaws.com")
+        #expect(try url("eu-west-1", ["AWS_REGION": "us-east-2"]) == "https://sts.us-east-2.amazonaws.com")
         #expect(try url("cn-north-1") == "https://sts.cn-north-1.amazonaws.com.cn")
         #expect(try url("r", ["AWS_ENDPOINT_URL": "http://a/"]) == "http://a")
         #expect(

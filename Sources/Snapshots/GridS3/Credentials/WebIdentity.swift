@@ -21,7 +21,9 @@ struct WebIdentity: Hashable, Sendable {
         if let given = environment["AWS_ENDPOINT_URL_STS"] ?? environment["AWS_ENDPOINT_URL"] {
             endpoint = try ServiceEndpoint(given, named: "the STS endpoint")
         } else {
-            endpoint = ServiceEndpoint(of: "sts", in: region)
+            // A private cluster reaches STS only in its own region, which need not be the bucket's.
+            let own = environment["AWS_REGION"] ?? environment["AWS_DEFAULT_REGION"]
+            endpoint = ServiceEndpoint(of: "sts", in: own ?? region)
         }
         self.tokenFile = tokenFile
         self.role = role
