@@ -397,7 +397,7 @@ let testing: [Target] = [
     tests(
         "Programs", "GridAdmin",
         [
-            "GridAdmin", "GridCache", "GridCacheTesting", "GridCollections", "GridDeterminism",
+            "GridAdmin", "GridCache", "GridCacheTesting", "GridCollections", "GridCommands", "GridDeterminism",
             "GridDocument", "GridIdentity", "GridReplication", "GridRuntime", "GridTestSupport",
         ]),
     tests(

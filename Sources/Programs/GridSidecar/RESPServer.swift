@@ -104,6 +104,14 @@ package final class RESPServer: Sendable {
     /// What happened at the port; from any thread.
     package var statistics: ServerStatistics { counters.statistics }
 
+    /// The latencies and errors of the commands of every family; from any thread.
+    package var families: [CommandFamily: FamilyCounts] {
+        let parts = started.withLock { $0 }?.rosters.flatMap(\.families) ?? []
+        var totals: [CommandFamily: FamilyCounts] = [:]
+        for (family, counts) in parts.joined() { totals[family, default: FamilyCounts()].add(counts) }
+        return totals
+    }
+
     /// How many clients may be connected; those who are stay when it is lowered; from any thread.
     package var maximumClientCount: Int {
         get { counters.maximumClientCount }

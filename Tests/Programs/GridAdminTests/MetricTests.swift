@@ -1,6 +1,7 @@
 import Foundation
 import GridCache
 import GridCacheTesting
+import GridCommands
 import GridDeterminism
 import GridRuntime
 import Testing
@@ -75,6 +76,22 @@ struct MetricTests {
         }
         #expect(counts.count == 2)
         #expect(counts.allSatisfy { !$0.hasSuffix(" 0") })
+    }
+
+    @Test("Commands are counted by family, with a series for every cause of an error")
+    func commands() async throws {
+        var (snapshot, counts) = (try await Self.snapshot(), FamilyCounts())
+        counts.addCalls(9, ofNanoseconds: 50_000)
+        counts.addCalls(1, ofNanoseconds: 3_000_000_000)
+        counts.addError(.timeout)
+        snapshot.families = [.sortedSet: counts]
+
+        let lines = MetricsText.text(of: snapshot).split(separator: "\n")
+
+        #expect(lines.contains(#"gridcache_command_duration_seconds_bucket{family="sorted_set",le="2.5"} 9"#))
+        #expect(lines.contains(#"gridcache_command_duration_seconds_count{family="sorted_set"} 10"#))
+        #expect(lines.contains(#"gridcache_command_errors_total{family="sorted_set",cause="timeout"} 1"#))
+        #expect(lines.contains(#"gridcache_command_errors_total{family="sorted_set",cause="denied"} 0"#))
     }
 
     @Test("Overflows of a replication queue are counted by peer")

@@ -124,6 +124,53 @@ struct CommandTallyTests {
         #expect(ticker.read() == Instant(nanoseconds: time))
     }
 
+    @Test("Every call and every error counts for its family, and a reset takes none of them away")
+    func families() throws {
+        let harness = harness()
+        harness.replica = try makeLoneReplica()
+        for line in ["SET a x", "GET a", "GET a", "INCR a", "PING", "NOSUCH"] { harness.command(line) }
+        harness.session.tally.reset()
+        for line in ["GET a", "GET a"] { harness.command(line) }
+
+        let families = harness.session.tally.families
+        #expect(families[.string]?.callCounts.reduce(0, +) == 6)
+        #expect(families[.string]?.errorCounts == [.request: 1])
+        #expect(families[.other]?.callCounts.reduce(0, +) == 1)
+        #expect(families[.hash] == FamilyCounts())
+    }
+
+    @Test("One slow sample does not make the calls after it slow")
+    func slowSample() {
+        let (table, place) = (
+            CommandTable.standard, CommandTable.standard.place(of: PlainRequest.Command.get)
+        )
+        var ledger = FamilyLedger(of: table, in: .redis)
+
+        ledger.addCalls(1, of: place, nanoseconds: 40_000_000, after: 0)
+
+        let counts = ledger.totals { $0 == Int(place.number) ? 100 : 0 }[.string]?.callCounts
+        #expect(counts == [0, 0, 0, 99, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0])
+    }
+
+    @Test(
+        "A slow command that the node answers by itself is in SLOWLOG each time, also within one millisecond",
+        arguments: [
+            "SMEMBERS s", "SINTERCARD 2 s s", "EVAL return·1 0", "EVAL return·1 1 s", "BITCOUNT a", "KEYS *",
+        ])
+    func slowLocalCommand(line: String) throws {
+        let ticker = Ticker()
+        let tally = CommandTally(for: .redis) {
+            ticker.goOn(20_000_000)
+            return ticker.read()
+        }
+        let harness = SessionHarness(tally: tally)
+        harness.replica = try makeLoneReplica()
+
+        for _ in 0..<3 { harness.command(line) }
+
+        #expect(harness.command("SLOWLOG LEN") == ":3\r\n")
+    }
+
     @Test("The time in which a command waits belongs to it")
     func waiting() {
         let ticker = Ticker()

@@ -102,3 +102,29 @@ tests:
       - expr: count(ALERTS{alertname="GridCacheReplicationSlow", alertstate="firing"})
         eval_time: 20m
         exp_samples: [{labels: "{}", value: 1}]
+  - name: Slow commands fire the alert, unless they are of the family that waits on purpose
+    interval: 1m
+    input_series:
+      - {series: 'gridcache_command_duration_seconds_bucket{instance="a", family="hash", le="0.1"}', values: "0+90x30"}
+      - {series: 'gridcache_command_duration_seconds_bucket{instance="a", family="hash", le="0.25"}', values: "0+100x30"}
+      - {series: 'gridcache_command_duration_seconds_bucket{instance="a", family="hash", le="+Inf"}', values: "0+100x30"}
+      - {series: 'gridcache_command_duration_seconds_bucket{instance="b", family="other", le="0.25"}', values: "0x30"}
+      - {series: 'gridcache_command_duration_seconds_bucket{instance="b", family="other", le="+Inf"}', values: "0+100x30"}
+      - {series: 'gridcache_command_duration_seconds_bucket{instance="c", family="hash", le="0.1"}', values: "0+100x30"}
+      - {series: 'gridcache_command_duration_seconds_bucket{instance="c", family="hash", le="+Inf"}', values: "0+100x30"}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="GridCacheCommandsSlow", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{instance="a"}', value: 1}]
+  - name: Frequent timeouts fire the alert, and neither rare ones nor wrong requests do
+    interval: 1m
+    input_series:
+      - {series: 'gridcache_commands_total{instance="a"}', values: "0+10000x30"}
+      - {series: 'gridcache_command_errors_total{instance="a", family="string", cause="timeout"}', values: "0+50x30"}
+      - {series: 'gridcache_command_errors_total{instance="a", family="string", cause="request"}', values: "0+500x30"}
+      - {series: 'gridcache_commands_total{instance="b"}', values: "0+10000x30"}
+      - {series: 'gridcache_command_errors_total{instance="b", family="string", cause="timeout"}', values: "0+5x30"}
+    promql_expr_test:
+      - expr: count by (instance, cause) (ALERTS{alertname="GridCacheCommandsFailing", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{instance="a", cause="timeout"}', value: 1}]

@@ -70,6 +70,29 @@ groups:
           summary: "{{ $labels.instance }} is missing probe replies"
           description: The node is starved of CPU, or its network is losing packets.
 
+      - alert: GridCacheCommandsSlow
+        expr: >-
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(gridcache_command_duration_seconds_bucket{family!="other"}[5m]))) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The p99 of commands at {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+          description: >-
+            SLOWLOG GET names the commands. If all kinds are slow, check the CPU of every node. Raise the threshold
+            for a cluster that spans regions.
+
+      - alert: GridCacheCommandsFailing
+        expr: >-
+          sum by (job, instance, cause) (rate(gridcache_command_errors_total{cause=~"timeout|unavailable|out_of_memory"}[5m]))
+          > on (job, instance) group_left 0.001 * rate(gridcache_commands_total[5m])
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "More than 0.1% of the commands at {{ $labels.instance }} fail: {{ $labels.cause }}"
+          description: >-
+            For timeout and unavailable, 'gridctl doctor' names the member that does not reply. For out_of_memory,
+            raise storage.max_memory_mb, or choose an eviction policy that can make room.
+
       - alert: GridCacheReplicationSlow
         expr: >-
           histogram_quantile(0.99, sum by (job, instance, peer, le) (rate(gridcache_replication_lag_seconds_bucket[5m]))) > 2

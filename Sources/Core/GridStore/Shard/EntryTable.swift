@@ -63,7 +63,7 @@ struct EntryTable: ~Copyable {
     /// What the values cost that are outside of the scope.
     private(set) var pinnedByteCount = 0
     /// Which of the store's shards this is.
-    private let number: Int
+    let number: Int
     private var retired = RetiredPlaces()
     /// Whether key space 0 has an account like the others, which it gets with its first limit.
     private var accountsForSpaceZero = false

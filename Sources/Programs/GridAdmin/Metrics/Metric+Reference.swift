@@ -22,6 +22,11 @@ extension Metric {
         The `gridcache_zone_` metrics have series only in a cluster of several zones. `cross_zone` is `false` for
         the node's own zone, and `true` for the others.
 
+        The `family` of a command is `string`, `hash`, `set`, `list`, `sorted_set`, `keyspace`, `script`, `transaction`,
+        `pubsub`, `memcached` or `other`. The `cause` of an error is `timeout`, `unavailable`, `out_of_memory`, `denied`,
+        `redirect` or `request`. Durations below 2 ms are sampled, once in each millisecond for each command. They
+        do not include the time for which a request waits in the socket.
+
         | Name | Type | Labels | Meaning |
         | --- | --- | --- | --- |
 

@@ -7,7 +7,7 @@ private import GridSidecar
 
 extension Metric {
     /// Every metric, in the order of the answers and of the reference.
-    package static let all = ofMember + clients + http + process
+    package static let all = ofMember + clients + commands + http + process
     static let ofMember = members + entries + loading + replication + zones + snapshots
 
     private static let members = [

@@ -1,4 +1,5 @@
 import GridCache
+import GridCommands
 import GridDeterminism
 import GridRuntime
 import GridSidecar
@@ -18,4 +19,5 @@ struct MetricSnapshot: Sendable {
     var program = ProgramStatistics()
     var snapshots = SnapshotStatistics()
     var stalls: [(thread: String, duration: Duration)] = []
+    var families: [CommandFamily: FamilyCounts] = [:]
 }

@@ -21,6 +21,6 @@ struct MetricSource: Sendable {
             cutConnectionCount: server?.cutConnectionCount ?? 0,
             process: .current, program: node.programStatistics(),
             snapshots: node.cache.snapshots.service?.statistics ?? SnapshotStatistics(),
-            stalls: node.driver.longestStalls)
+            stalls: node.driver.longestStalls, families: node.clients?.families ?? [:])
     }
 }

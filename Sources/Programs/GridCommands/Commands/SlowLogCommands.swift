@@ -1,6 +1,6 @@
 private import GridDeterminism
 
-// SLOWLOG: the commands that had to wait long for other nodes.
+// SLOWLOG: the commands that took long.
 extension CommandTable {
     /// `SLOWLOG GET [count]`: ten without one, all with −1.
     static func tellSlowCommands(

@@ -6,6 +6,7 @@ private import Synchronization
 ///
 /// Calls are counted and measured one by one. A ``KeyedCommand`` mostly takes hardly longer than two looks at the clock, so these are
 /// measured in samples: of those that begin in one millisecond the first is measured, and the others count as much.
+/// A command whose cost depends on what its key holds is always measured.
 ///
 /// The thread of the loop counts; any thread may read.
 package final class CommandTally: Sendable {
@@ -19,6 +20,9 @@ package final class CommandTally: Sendable {
         let sampleInNanoseconds = Atomic<UInt64>(0)
         /// The millisecond in which the latest plain call began that was to be measured.
         let sampledAt = Atomic<UInt64>(0)
+        /// The same by ``clock``, in nanoseconds.
+        let sampleBeganAt = Atomic<UInt64>(0)
+        let isAlwaysMeasured = Atomic(false)
     }
 
     let table: CommandTable
@@ -30,13 +34,18 @@ package final class CommandTally: Sendable {
     /// How long the calls took that were measured, like ``rows``.
     private let latencies = Locked([LatencyCounts?]())
     private let isTrackingLatencies = Atomic(true)
+    private let ledger: Locked<FamilyLedger>
 
     /// Begins to count; `clock` tells how long calls take, and without one they take no time.
     package init(for dialect: ClientDialect, clock: @escaping @Sendable () -> Instant = { .zero }) {
         table = .of(dialect)
         self.clock = clock
+        ledger = Locked(FamilyLedger(of: table, in: dialect))
         precondition(table.rows.count < rows.count, "\(table.rows.count) commands do not fit into the tally")
         latencies.withLock { [count = rows.count] in $0 = Array(repeating: nil, count: count) }
+        for (index, command) in table.rows.enumerated() where command.costsByStoredData {
+            rows[Int(CommandPlace(row: index).number)].isAlwaysMeasured.store(true, ordering: .relaxed)
+        }
     }
 
     // MARK: The loop's thread
@@ -46,33 +55,94 @@ package final class CommandTally: Sendable {
     func startOfPlainCall(of command: CommandPlace, at now: WallTime) -> Instant? {
         let sampledAt = rows[Int(command.number)].sampledAt.load(ordering: .relaxed)
         guard sampledAt != now.milliseconds else { return nil }
-        rows[Int(command.number)].sampledAt.store(now.milliseconds, ordering: .relaxed)
-        return clock()
-    }
-
-    /// Counts plain calls that were carried out together.
-    @inline(__always)
-    func countPlainCalls(_ count: Int, of command: CommandPlace, since start: Instant?) {
-        let count = UInt64(count)
-        if let start { takeSample(of: command, count: count, since: start) }
-        let sample = rows[Int(command.number)].sampleInNanoseconds.load(ordering: .relaxed)
-        rows[Int(command.number)].nanoseconds.increase(by: sample * count)
-        rows[Int(command.number)].callCount.increase(by: count)
+        return beginSample(of: command, at: now)
     }
 
     @inline(never)
-    private func takeSample(of command: CommandPlace, count: UInt64, since start: Instant) {
-        let duration = clock().elapsed(since: start).wholeNanoseconds / count
-        rows[Int(command.number)].sampleInNanoseconds.store(duration, ordering: .relaxed)
-        note(duration, of: command)
+    private func beginSample(of command: CommandPlace, at now: WallTime) -> Instant {
+        if !rows[Int(command.number)].isAlwaysMeasured.load(ordering: .relaxed) {
+            rows[Int(command.number)].sampledAt.store(now.milliseconds, ordering: .relaxed)
+        }
+        let start = clock()
+        rows[Int(command.number)].sampleBeganAt.store(start.nanoseconds, ordering: .relaxed)
+        return start
     }
 
-    /// Counts a call that has ended.
-    func countCall(of command: CommandPlace, since start: Instant) {
-        let duration = clock().elapsed(since: start).wholeNanoseconds
-        rows[Int(command.number)].nanoseconds.increase(by: duration)
-        note(duration, of: command)
+    /// Has the next plain call of a command measured.
+    func measureNextCall(of command: CommandPlace) {
+        rows[Int(command.number)].sampledAt.store(0, ordering: .relaxed)
+    }
+
+    /// Counts plain calls that were carried out together; returns how long they took if they were measured.
+    @inline(__always)
+    @discardableResult
+    func countPlainCalls(_ count: Int, of command: CommandPlace, since start: Instant?) -> Duration? {
+        let count = UInt64(count)
+        var duration: Duration?
+        if let start { duration = takeSample(of: command, count: count, since: start) }
+        let sample = rows[Int(command.number)].sampleInNanoseconds.load(ordering: .relaxed)
+        rows[Int(command.number)].nanoseconds.increase(by: sample * count)
+        rows[Int(command.number)].callCount.increase(by: count)
+        return duration
+    }
+
+    /// Counts calls that this node has answered by itself; returns `false`, having done nothing, if they have to be timed.
+    ///
+    /// That they have if they were measured, or their reply is huge.
+    @inline(__always)
+    func countUntimedCalls(_ count: Int, of command: CommandPlace, since start: Instant?, replyByteCount: Int)
+        -> Bool
+    {
+        guard _fastPath(start == nil && replyByteCount < 1 << 20) else { return false }
+        countPlainCalls(count, of: command, since: nil)
+        return true
+    }
+
+    /// Counts such calls, and remembers the last one, which was received as `spelling`, if they took long.
+    @inline(never)
+    func countTimedCalls(
+        _ count: Int, of command: CommandPlace, since start: Instant?, spelling: Span<UInt8>,
+        of client: borrowing ClientState
+    ) {
+        // The latest sample began in the same millisecond.
+        let start =
+            start ?? Instant(nanoseconds: rows[Int(command.number)].sampleBeganAt.load(ordering: .relaxed))
+        client.noteDuration(countPlainCalls(count, of: command, since: start) ?? .zero, ofReceived: spelling)
+    }
+
+    @inline(never)
+    private func takeSample(of command: CommandPlace, count: UInt64, since start: Instant) -> Duration {
+        let duration = clock().elapsed(since: start)
+        let nanoseconds = duration.wholeNanoseconds / count
+        rows[Int(command.number)].sampleInNanoseconds.store(nanoseconds, ordering: .relaxed)
+        note(nanoseconds, of: command)
+        addToLedger(count, of: command, nanoseconds: nanoseconds)
+        return duration
+    }
+
+    /// Notes the time of a plain call that was not measured, and is about to be counted, if the wall clock shows it to be slow.
+    @inline(never)
+    func noteUnmeasuredCall(of command: CommandPlace, lasting duration: Duration) {
+        // One tick of that clock may be any shorter time.
+        guard duration > .milliseconds(1) else { return }
+        addToLedger(1, of: command, nanoseconds: duration.wholeNanoseconds)
+    }
+
+    /// Counts a call that has ended; returns how long it took.
+    func countCall(of command: CommandPlace, since start: Instant) -> Duration {
+        let duration = clock().elapsed(since: start)
+        let nanoseconds = duration.wholeNanoseconds
+        rows[Int(command.number)].nanoseconds.increase(by: nanoseconds)
+        note(nanoseconds, of: command)
+        addToLedger(1, of: command, nanoseconds: nanoseconds)
         rows[Int(command.number)].callCount.increase(by: 1)
+        return duration
+    }
+
+    /// It precedes the counting of the calls, or a reader could take them for unmeasured ones.
+    private func addToLedger(_ count: UInt64, of command: CommandPlace, nanoseconds: UInt64) {
+        let earlierCount = rows[Int(command.number)].callCount.load(ordering: .relaxed)
+        ledger.withLock { $0.addCalls(count, of: command, nanoseconds: nanoseconds, after: earlierCount) }
     }
 
     /// Counts a call that is carried out later, as a part of another one.
@@ -86,12 +156,13 @@ package final class CommandTally: Sendable {
             rows[Int(command.number)].failedCount.increase(by: 1)
         }
         errors.withLock { $0.addErrors(1, of: kind) }
+        ledger.withLock { $0.addError(kind, of: command) }
     }
 
-    /// Begins from zero.
+    /// Begins from zero, except for ``families``.
     package func reset() {
+        ledger.withLock { $0.restart { rows[$0].callCount.exchange(0, ordering: .relaxed) } }
         for index in rows.indices {
-            rows[index].callCount.store(0, ordering: .relaxed)
             rows[index].nanoseconds.store(0, ordering: .relaxed)
             rows[index].rejectedCount.store(0, ordering: .relaxed)
             rows[index].failedCount.store(0, ordering: .relaxed)
@@ -127,6 +198,11 @@ package final class CommandTally: Sendable {
         for index in rows.indices { rows[index].sampledAt.store(0, ordering: .relaxed) }
     }
 
+    /// What was counted since the beginning, for metrics.
+    package var families: [CommandFamily: FamilyCounts] {
+        ledger.withLock { $0.totals { rows[$0].callCount.load(ordering: .relaxed) } }
+    }
+
     /// Everything that was counted since the beginning, or since the last ``reset()``.
     package var statistics: CommandStatistics {
         var statistics = errors.withLock { $0 }
@@ -141,5 +217,14 @@ package final class CommandTally: Sendable {
             statistics.latencies[command.name] = latencies.withLock { $0[number] }
         }
         return statistics
+    }
+}
+
+extension CommandSpecification {
+    /// Whether a short request can take long, even if its reply is short.
+    fileprivate var costsByStoredData: Bool {
+        let isOfContent = !topics.isDisjoint(with: [.hash, .set, .sortedSet, .list, .bitmap, .scripting])
+        return isOfContent && !flags.contains(.isFast)
+            || ["append", "setrange", "getrange", "restore"].contains(name)
     }
 }

@@ -2,7 +2,7 @@ private import GridCollections
 import GridDeterminism
 private import Synchronization
 
-/// The last commands that took long, because other nodes had to be waited for.
+/// The last commands that took long, with the time for which they waited for other nodes.
 package final class SlowLog: Sendable {
     /// As Redis shortens them.
     private static let maximumArgumentCount = 32
@@ -67,26 +67,27 @@ package final class SlowLog: Sendable {
         }
     }
 
-    /// Remembers the command that `client` began, if it took long until `now`.
-    func note(_ request: RESPRequest, of client: ClientState, at now: WallTime) {
-        guard request.count > 0 else { return }
-        note(of: client, at: now) { .arguments(Self.arguments(of: request)) }
+    /// Remembers the command that `client` began, if `duration` is long; returns whether it is.
+    func note(_ request: RESPRequest, of client: borrowing ClientState, lasting duration: Duration) -> Bool {
+        guard request.count > 0 else { return false }
+        return note(of: client, lasting: duration) { .arguments(Self.arguments(of: request)) }
     }
 
     /// The same for a command on keys as it was received.
-    func note(spelled bytes: Span<UInt8>, of client: borrowing ClientState, at now: WallTime) {
+    func note(spelled bytes: Span<UInt8>, of client: borrowing ClientState, lasting duration: Duration) {
         let limits = client.configuration.limits
-        note(of: client, at: now) {
+        _ = note(of: client, lasting: duration) {
             bytes.count <= Self.maximumSpellingByteCount
                 ? .spelling([UInt8](copying: bytes))
                 : .arguments(Self.arguments(spelled: bytes, limits: limits))
         }
     }
 
-    private func note(of client: borrowing ClientState, at now: WallTime, _ request: () -> Request) {
+    private func note(of client: borrowing ClientState, lasting duration: Duration, _ request: () -> Request)
+        -> Bool
+    {
         let (start, threshold) = (client.now, thresholdInMicroseconds)
-        let duration = now.elapsed(since: start)
-        guard threshold >= 0, duration >= .microseconds(threshold) else { return }
+        guard threshold >= 0, duration >= .microseconds(threshold) else { return false }
         let (request, address, name) = (request(), client.connection.remoteAddress, client.name)
         state.withLock { state in
             state.entries.append(
@@ -97,6 +98,7 @@ package final class SlowLog: Sendable {
             let surplus = state.entries.count - state.maximumCount
             if surplus > state.maximumCount { state.entries.removeFirst(surplus) }
         }
+        return true
     }
 
     private static func arguments(of request: RESPRequest) -> [[UInt8]] {

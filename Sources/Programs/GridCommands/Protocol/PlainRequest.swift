@@ -96,6 +96,14 @@ struct PlainRequest {
         lifetimeInMilliseconds = UInt64(amount * unit.rawValue)
         return true
     }
+
+    /// Where the request lies in the bytes from which it was read: only its first byte is an asterisk before the key.
+    @inline(never)
+    func range(in bytes: Span<UInt8>) -> Range<Int> {
+        var start = key.lowerBound - 1
+        while start > 0, bytes[start] != UInt8(ascii: "*") { start -= 1 }
+        return start..<end
+    }
 }
 
 // Memory safety: every position that is read here has been compared with the count before, and none is negative.

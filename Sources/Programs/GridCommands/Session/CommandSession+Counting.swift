@@ -3,21 +3,18 @@ package import GridDeterminism
 /// What is remembered of commands that have ended.
 extension CommandSession {
     /// Counts the call that was in progress, and the errors that were written, unless it goes on.
-    mutating func endCall() {
+    mutating func endCall(at now: WallTime) {
         guard !isWithinCommand else { return }
-        if let start = callBeganAt.take() { tally.countCall(of: client.latestCommand, since: start) }
-        countErrors(isRejected: false)
+        call.end(parser.request, of: client, countingIn: tally, at: now)
+        tally.countErrors(of: &client, isRejected: false)
     }
 
-    /// Counts the errors that were written since the last time.
-    mutating func countErrors(isRejected: Bool) { tally.countErrors(of: &client, isRejected: isRejected) }
-
-    /// Remembers the command that has ended, if it took long.
-    mutating func noteDuration(at now: WallTime) {
-        hasWaited = false
-        // The pipeline does that for its own commands.
-        guard pipeline.isEmpty, now > client.now || client.facilities.slowLog.takesEverything else { return }
-        client.noteDuration(of: client.transaction.current ?? parser.request, at: now)
+    /// Remembers a command of a transaction that has ended, if it took long.
+    mutating func noteWait(until now: WallTime) {
+        // The end of a call does that for the call, and the pipeline for its own commands.
+        guard call.beganAt == nil || isWithinCommand else { return }
+        if pipeline.isEmpty { call.endPart(parser.request, of: client, at: now) }
+        call.hasWaited = false
     }
 
     /// For how long the client has asked nothing; zero while it waits for a reply or listens to channels.
@@ -36,15 +33,13 @@ extension CommandTally {
 }
 
 extension ClientState {
-    /// Remembers a command that began at ``now`` and has ended at `end`, if that is long.
-    func noteDuration(of request: RESPRequest, at end: WallTime) {
-        facilities.slowLog.note(request, of: self, at: end)
-        facilities.latencies.note(end.elapsed(since: now), at: end)
-    }
+    /// From so many bytes on, a request may take long.
+    static var largeByteCount: Int { 16 << 10 }
 
-    /// The same for a request as it was received.
-    func noteDuration(ofReceived bytes: Span<UInt8>, at end: WallTime) {
-        facilities.slowLog.note(spelled: bytes, of: self, at: end)
-        facilities.latencies.note(end.elapsed(since: now), at: end)
+    /// Remembers a command that began at ``now``, as it was received, if `duration` is long.
+    @inline(never)
+    func noteDuration(_ duration: Duration, ofReceived bytes: Span<UInt8>) {
+        facilities.slowLog.note(spelled: bytes, of: self, lasting: duration)
+        facilities.latencies.note(duration, at: now + duration)
     }
 }

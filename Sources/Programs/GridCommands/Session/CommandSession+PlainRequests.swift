@@ -55,13 +55,15 @@ extension CommandSession {
 
     @inline(__always)
     private mutating func answerAlone(
-        _ request: PlainRequest, in bytes: Span<UInt8>, by replica: Replica, at now: WallTime
+        _ request: PlainRequest, in bytes: Span<UInt8>, by replica: Replica,
+        at now: WallTime
     ) -> Bool {
         let place = table.place(of: request.command)
         let start = tally.startOfPlainCall(of: place, at: now)
         let fingerprint = replica.fingerprint(of: bytes.extracting(request.key))
         guard answer(request, in: bytes, fingerprint, by: replica, at: now) else { return false }
-        noteCalls(1, of: place, since: start, at: now)
+        commandCount += 1
+        tally.count(1, endingWith: request, in: bytes, since: start, for: &client, at: now)
         return true
     }
 
@@ -88,7 +90,8 @@ extension CommandSession {
             }
             if count > 1 { replica.prefetch(fingerprints.span.extracting(first: count)) }
             let answeredCount = answer(
-                requests.span.extracting(first: count), in: bytes, fingerprints.span, by: replica, at: now)
+                requests.span.extracting(first: count), in: bytes, fingerprints.span,
+                by: replica, at: now)
             if answeredCount > 0 { position = requests[answeredCount - 1].end }
             guard answeredCount == requests.count, position < bytes.count else { return position }
         }
@@ -112,7 +115,12 @@ extension CommandSession {
             {
                 index &+= 1
             }
-            if index > first { noteCalls(index - first, of: table.place(of: command), since: start, at: now) }
+            if index > first {
+                commandCount += UInt64(index - first)
+                tally.count(
+                    index - first, endingWith: requests[index - 1], in: bytes, since: start, for: &client,
+                    at: now)
+            }
             if index < requests.count, requests[index].command == command { break }
         }
         return index
@@ -158,16 +166,23 @@ extension CommandSession {
     private mutating func refuse(_ command: PlainRequest.Command, _ failure: OperationFailure) {
         client.latestCommand = table.place(of: command)
         client.write(CommandError(failure, isUpdate: true))
-        countErrors(isRejected: false)
+        tally.countErrors(of: &client, isRejected: false)
     }
+}
 
+extension CommandTally {
+    /// Counts plain requests of a client; a large value ends a group, so its `last` request is the slow one if any is.
     @inline(__always)
-    private mutating func noteCalls(
-        _ count: Int, of place: CommandPlace, since start: Instant?, at now: WallTime
+    fileprivate func count(
+        _ count: Int, endingWith last: PlainRequest, in bytes: Span<UInt8>, since start: Instant?,
+        for client: inout ClientState, at now: WallTime
     ) {
-        tally.countPlainCalls(count, of: place, since: start)
-        commandCount += UInt64(count)
-        client.now = now
-        client.latestCommand = place
+        let place = table.place(of: last.command)
+        (client.now, client.latestCommand) = (now, place)
+        if countUntimedCalls(count, of: place, since: start, replyByteCount: client.reply.byteCount) {
+            return
+        }
+        countTimedCalls(
+            count, of: place, since: start, spelling: bytes.extracting(last.range(in: bytes)), of: client)
     }
 }

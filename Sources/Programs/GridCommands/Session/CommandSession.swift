@@ -42,12 +42,9 @@ package struct CommandSession: ~Copyable {
     var hasTriedPlainRequest = false
     /// How often the command in progress has found nothing and was blocked.
     private var blockCount = 0
-    /// Whether the command in progress, or the last one, had to wait for an answer, and nobody has asked yet how long.
-    var hasWaited = false
+    var call = CallTimer()
     /// Where the calls of all clients of a loop are counted.
     let tally: CommandTally
-    /// Since when a command is in progress that was not refused.
-    var callBeganAt: Instant?
     /// What a command needs further after its first answers.
     private var followUp: CommandOutcome?
     var heldPushes = HeldPushes()
@@ -146,8 +143,8 @@ package struct CommandSession: ~Copyable {
         precondition(!isAwaitingAnswer, "a command waits for its answer")
         directByteCount = 0
         while true {
-            if hasWaited, followUp == nil { noteDuration(at: now) }
-            if callBeganAt != nil || client.reply.hasErrors { endCall() }
+            if call.hasWaited, followUp == nil { noteWait(until: now) }
+            if call.beganAt != nil || client.reply.hasErrors { endCall(at: now) }
             if client.reply.isMuted { forgetReply() }
             if heldPushes.hasInvalidations, !isWithinCommand { writeInvalidations() }
             if case .closing = phase { return .close }
@@ -270,7 +267,7 @@ package struct CommandSession: ~Copyable {
                 tally.countQueuedCall(of: client.latestCommand)
                 return nil
             }
-            callBeganAt = tally.clock()
+            call.beganAt = tally.clock()
             if let outcome = table.redirection(of: parser.request, isLast: parser.isDrained, &client) {
                 return carryOut(outcome)
             }
@@ -285,7 +282,7 @@ package struct CommandSession: ~Copyable {
             return carryOut(client.trackingReads(of: [parser.request], before: outcome), by: replica, at: now)
         } catch {
             client.write(error)
-            if callBeganAt == nil { countErrors(isRejected: true) }
+            if call.beganAt == nil { tally.countErrors(of: &client, isRejected: true) }
             return nil
         }
     }
@@ -308,7 +305,7 @@ package struct CommandSession: ~Copyable {
     /// Does what a command needs; returns what that takes from outside, if anything.
     mutating func carryOut(_ outcome: CommandOutcome) -> SessionStep? {
         let step = begin(outcome)
-        if isAwaitingAnswer || client.facilities.slowLog.takesEverything { hasWaited = true }
+        if isAwaitingAnswer || client.facilities.slowLog.takesEverything { call.hasWaited = true }
         return step
     }
 
@@ -399,6 +396,8 @@ package struct CommandSession: ~Copyable {
     package mutating func resume(at now: WallTime, after interruption: Interruption? = nil) {
         guard case .blocked(let blocking) = phase else { preconditionFailure("no command is blocked") }
         (phase, client.now) = (.ready, now)
+        // The time for which it was blocked is no latency.
+        if call.beganAt != nil { call.beganAt = tally.clock() }
         guard interruption != nil || blocking.end.map({ $0 <= now }) == true else {
             return followUp = blocking.attempt(&client)
         }

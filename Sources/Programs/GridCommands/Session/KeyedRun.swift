@@ -75,6 +75,7 @@ struct KeyedRun: ~Copyable {
             return false
         }
         let (buffer, range) = parser.spelling
+        if range.count >= ClientState.largeByteCount { tally.measureNextCall(of: CommandPlace(row: row)) }
         return take(
             parser.request, inRow: row,
             replica.fingerprint(of: parser.request.span(at: firstKey)),
@@ -159,7 +160,9 @@ struct KeyedRun: ~Copyable {
         guard command.hasStoredNames(in: request, of: client.keySpace) else { return false }
         let start = tally.startOfPlainCall(of: place, at: now)
         if pipeline.isEmpty, replyAtOnce(to: command, request, fingerprint, &client, &woken) {
-            tally.countPlainCalls(1, of: place, since: start)
+            if !tally.countUntimedCalls(1, of: place, since: start, replyByteCount: client.reply.byteCount) {
+                tally.countTimedCalls(1, of: place, since: start, spelling: spelling, of: client)
+            }
             client.latestCommand = place
             if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
             return true
@@ -206,7 +209,7 @@ struct KeyedRun: ~Copyable {
             if let result = try? ScriptResult(answer, isReadOnly: asked.isReadOnly), !result.hasMessages,
                 (try? result.write(to: &client.reply)) != nil
             {
-                tally.countPlainCalls(1, of: place, since: start)
+                tally.countTimedCalls(1, of: place, since: start, spelling: spelling, of: client)
                 if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
                 return true
             }

@@ -337,12 +337,12 @@ struct Pipeline: Sendable {
         case .combined(let reply): client.write(reply, range.map { exchange(&answers[$0], with: .missing) })
         case nil: scriptCount -= 1
         }
-        tally.countPlainCalls(1, of: command.place, since: command.start)
-        if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
-        if now > command.beganAt {
-            client.noteDuration(
-                ofReceived: transcript.span.extracting(firstByte..<firstByte + command.byteCount), at: now)
+        if _slowPath(now > command.beganAt || command.start != nil) {
+            countTimedCall(command, of: client, in: tally, at: now)
+        } else {
+            tally.countPlainCalls(1, of: command.place, since: nil)
         }
+        if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
         (client.latestCommand, client.now) = latest
         if command.endsBurst { hasAnsweredBurst = true }
         firstByte += command.keptByteCount
@@ -357,6 +357,19 @@ struct Pipeline: Sendable {
             compact()
         }
         return nil
+    }
+
+    /// Counts the first command, which was measured or has waited.
+    @inline(never)
+    private func countTimedCall(
+        _ command: Command, of client: borrowing ClientState, in tally: CommandTally, at now: WallTime
+    ) {
+        let waited = now.elapsed(since: command.beganAt)
+        if command.start == nil { tally.noteUnmeasuredCall(of: command.place, lasting: waited) }
+        let measured = tally.countPlainCalls(1, of: command.place, since: command.start) ?? .zero
+        client.noteDuration(
+            max(measured, waited),
+            ofReceived: transcript.span.extracting(firstByte..<firstByte + command.byteCount))
     }
 
     /// Writes the reply of the script that is first; returns what the session has to do for it.

@@ -62,6 +62,9 @@ final class ConnectionRoster: @unchecked Sendable {
         return statistics
     }
 
+    /// The same by family, which a reset does not change.
+    var families: [[CommandFamily: FamilyCounts]] { [redisTally.families, memcachedTally.families] }
+
     func resetCommandStatistics() {
         redisTally.reset()
         memcachedTally.reset()

@@ -1,0 +1,44 @@
+/// A group of commands that metrics count together, so that the number of series is fixed.
+package enum CommandFamily: String, CaseIterable, Sendable {
+    case string, hash, set, list
+    case sortedSet = "sorted_set"
+    case keyspace, script, transaction, pubsub, memcached
+    /// Commands about the connection or the server, some of which wait on purpose.
+    case other
+
+    init(of command: CommandSpecification) {
+        let topics: [(CommandTopics, CommandFamily)] = [
+            (.string, .string), (.bitmap, .string), (.hash, .hash), (.set, .set), (.list, .list),
+            (.sortedSet, .sortedSet), (.scripting, .script), (.transaction, .transaction),
+            (.keyspace, .keyspace),
+        ]
+        self =
+            topics.first { command.topics.contains($0.0) }?.1
+            ?? (command.flags.contains(.ofChannels) ? .pubsub : .other)
+    }
+}
+
+/// Why a command was answered with an error.
+package enum ErrorCause: String, CaseIterable, Sendable {
+    case timeout, unavailable
+    case outOfMemory = "out_of_memory"
+    case denied, redirect
+    /// The request itself, such as its syntax, the type of its key, or its script.
+    case request
+
+    /// `kind` is the first word of the error.
+    init(kind: String) {
+        self =
+            switch kind {
+            case "TIMEOUT", "TRYAGAIN": .timeout
+            case "CLUSTERDOWN", "LOADING", "BUSY": .unavailable
+            case "OOM": .outOfMemory
+            case "NOAUTH", "NOPERM", "WRONGPASS": .denied
+            case "MOVED": .redirect
+            default: .request
+            }
+    }
+
+    /// Whether the cluster has failed the client, and not the other way round.
+    package var isOfServer: Bool { [.timeout, .unavailable, .outOfMemory].contains(self) }
+}
