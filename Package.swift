@@ -240,7 +240,7 @@ let programs: [Target] = [
             "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCacheS3", "GridCollections",
             "GridCommandLine", "GridCommands", "GridConfiguration", "GridDeterminism", "GridDocument",
             "GridDriver", "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication",
-            "GridRuntime", "GridSidecar", "GridSnapshot", "GridTLS", "GridTransport", "GridYAML",
+            "GridRuntime", "GridSidecar", "GridSnapshot", "GridStore", "GridTLS", "GridTransport", "GridYAML",
         ], path: "Sources/Programs/gridcached", swiftSettings: memorySafe),
     .executableTarget(
         name: "gridctl",
@@ -397,8 +397,9 @@ let testing: [Target] = [
     tests(
         "Programs", "GridAdmin",
         [
-            "GridAdmin", "GridCache", "GridCacheTesting", "GridCollections", "GridCommands", "GridDeterminism",
-            "GridDocument", "GridIdentity", "GridReplication", "GridRuntime", "GridTestSupport",
+            "GridAdmin", "GridCache", "GridCacheTesting", "GridCollections", "GridCommands",
+            "GridDeterminism",
+            "GridDocument", "GridIdentity", "GridNode", "GridReplication", "GridRuntime", "GridTestSupport",
         ]),
     tests(
         "Programs", "gridcached",

@@ -81,6 +81,8 @@ public final class OperationsServer: Sendable {
             }, end: { _ in departure.yield() })
         let node = AdministeredNode(
             cache: cache, driver: driver, clients: nil, version: programVersion, controls: controls)
+        node.beginReportingHealth()
+        defer { node.endReportingHealth() }
         let problem = await withTaskGroup(of: SocketError?.self) { [cache, log, server] group in
             group.addTask {
                 do throws(SocketError) {

@@ -62,6 +62,7 @@ struct Daemon {
     ) async -> ExitStatus {
         do {
             let daemon = try Daemon(configuration, loader, supervisor, log)
+            daemon.administeredNode.beginReportingHealth()
             await daemon.start()
             return await withDiscardingTaskGroup { group in
                 group.addTask { await daemon.serveOperators() }
@@ -253,6 +254,7 @@ struct Daemon {
 
     private var administeredNode: AdministeredNode {
         let (log, ordered) = (log, ordered)
+        let settings = ComparedSettings(configuration, of: node)
         let controls = ProgramControls(
             logLevel: { log.level.rawValue },
             setLogLevel: { name in
@@ -264,8 +266,11 @@ struct Daemon {
         return AdministeredNode(
             cache: cache, driver: node, clients: server, version: programVersion, controls: controls
         ) {
-            ProgramStatistics(
+            var statistics = ProgramStatistics(
                 droppedLogLineCount: log.droppedLineCount, certificateExpiries: certificateExpiries)
+            statistics.settings = settings.current
+            statistics.leaveLimit = configuration.node.leaveTimes.limit
+            return statistics
         }
     }
 

@@ -35,8 +35,14 @@ extension CommandSpecification {
     private static let questions = [
         CommandSpecification(
             "status", ofNode + [output],
-            "Shows a node's readiness, its data and its view of the members."
+            "Shows a node's readiness, the members, and whether the whole cluster is synced."
         ) { arguments throws(CommandProblem) in try NodeCommand(arguments).ask(.status) },
+        CommandSpecification(
+            "doctor", ofNode + [output],
+            "Asks every member for what will cause trouble later. It names settings and versions that differ, uneven zones, "
+                + "too little memory or time to lose a node, clock offsets, expiring certificates and failing snapshots, "
+                + "each with a remedy. Exits with 1 if it finds any."
+        ) { arguments throws(CommandProblem) in try NodeCommand(arguments).diagnose() },
         CommandSpecification("members", ofNode + [output], "Lists the members as a node sees them.") {
             arguments throws(CommandProblem) in try NodeCommand(arguments).ask(.members)
         },

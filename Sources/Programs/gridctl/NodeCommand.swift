@@ -23,7 +23,8 @@ struct NodeCommand: Equatable {
         /// Where a node answers it.
         var path: String {
             switch self {
-            case .status, .members: "/v1/cluster"
+            case .status: "/v1/cluster?sync=true"
+            case .members: "/v1/cluster"
             case .ring: "/v1/ring"
             case .snapshots: "/v1/snapshot"
             case .statistics, .hotKeys: "/v1/stats"
@@ -62,11 +63,12 @@ struct NodeCommand: Equatable {
     /// Asks, and returns what there is to say.
     func ask(_ question: Question) throws(CommandProblem) -> CommandResult {
         if wantsJSON { return CommandResult(text: try json(question.path)) }
-        let answer = try client.document(question == .ring ? "/v1/cluster" : question.path)
+        let answer = try client.document(
+            question == .ring || question == .status ? "/v1/cluster" : question.path)
         let text =
             switch question {
             case .status:
-                NodeReport.status(of: answer, try client.document("/v1/stats"), hasColours: hasColours)
+                NodeReport.status(of: answer, try load(), hasColours: hasColours)
             case .members: NodeReport.members(of: answer).text(hasColours: hasColours)
             case .ring: NodeReport.ring(of: answer)
             case .statistics: NodeReport.statistics(of: answer)
@@ -75,6 +77,22 @@ struct NodeCommand: Equatable {
             case .explain(let key, _): NodeReport.explanation(of: key, answer, hasColours: hasColours)
             }
         return CommandResult(text: text)
+    }
+
+    /// The figures of all members, or only its own from a node of 0.2.0 or earlier.
+    private func load() throws(CommandProblem) -> DocumentNode {
+        if let load = try? client.document("/v1/load") { return load }
+        let own = try client.document("/v1/stats")
+        return DocumentNode(
+            .map([DocumentField(key: "total", keyPosition: own.position, value: own)]), at: own.position)
+    }
+
+    /// What will hurt the cluster; it is no success when there is anything.
+    func diagnose() throws(CommandProblem) -> CommandResult {
+        let diagnosis = Diagnosis(cluster: try client.document("/v1/cluster"), load: try load())
+        return CommandResult(
+            text: wantsJSON ? String(diagnosis.document.jsonText.dropLast()) : diagnosis.text,
+            isSuccess: diagnosis.findings.isEmpty)
     }
 
     /// What the node answers at `path`, as it answers it.

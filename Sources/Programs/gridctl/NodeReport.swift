@@ -6,9 +6,8 @@ import GridRuntime
 enum NodeReport {
     private static let slotCount = 16_384
 
-    static func status(
-        of cluster: DocumentNode, _ statistics: DocumentNode, hasColours: Bool = false
-    ) -> String {
+    /// `load` is the answer about all members.
+    static func status(of cluster: DocumentNode, _ load: DocumentNode, hasColours: Bool = false) -> String {
         let members = cluster["members"].items
         let live = members.count { ["alive", "suspected"].contains($0["state"].text) }
         let obstacle = cluster["obstacle"].text
@@ -17,19 +16,32 @@ enum NodeReport {
             isHeldDown
             ? "yes, but declared dead too often: it owns no slots until it has been stable for a while"
             : "yes"
+        let statistics = load["total"]
         let reads = statistics["hits"].count + statistics["misses"].count
         let (used, limit) = (statistics["memory_used_bytes"].count, statistics["memory_limit_bytes"].count)
         return """
             Cluster   \(cluster["cluster"].text), seen from \(cluster["node"].text)
             Ready     \(obstacle.isEmpty ? readiness : "no: \(obstacle)")
             Members   \(live) of \(members.count) live
-            Slots     \(statistics["settled_slots"].count) of \(statistics["owned_slots"].count) synced
-            Entries   \(statistics["entries"].count)
+            Slots     \(sync(load["sync"]))
+            Entries   \(statistics["entries"].count), with replicas
             Memory    \(used >> 20) of \(limit >> 20) MiB
             Hits      \(percent(statistics["hits"].count, of: reads)) of \(reads) reads
 
             \(self.members(of: cluster).text(hasColours: hasColours))
             """
+    }
+
+    /// It shows all slots as synced only if every key has all its replicas.
+    private static func sync(_ report: DocumentNode) -> String {
+        let (owned, synced) = (report["owned_slots"].count, report["synced_slots"].count)
+        guard report["is_complete"].text != "true" else { return "\(synced) of \(owned) synced" }
+        let obstacles = report["obstacles"].items.map(\.text)
+        guard let first = obstacles.first else {
+            return "unknown: this node is too old to tell for the cluster"
+        }
+        return (synced < owned ? "\(synced) of \(owned) synced: " : "not complete: ") + first
+            + (obstacles.count > 1 ? ", and \(obstacles.count - 1) more" : "")
     }
 
     static func snapshots(of state: DocumentNode) -> String {

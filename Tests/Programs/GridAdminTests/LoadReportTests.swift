@@ -3,6 +3,7 @@ import GridCacheTesting
 import GridDeterminism
 import GridDocument
 import GridIdentity
+import GridNode
 import GridReplication
 import Testing
 
@@ -38,6 +39,41 @@ struct LoadReportTests {
 
         #expect(report.rows.map { $0.load != nil } == [true, false, true])
         #expect(report.document.jsonLine.contains(#""status": "silent"}"#))
+    }
+
+    @Test("After a crash the cluster counts as synced only when every survivor has all its slots")
+    func sync() async throws {
+        let cluster = try TestCluster(zones: ["", "", "", ""])
+        cluster.advance(by: .seconds(30))
+        #expect(SyncReport(rows: await LoadReport(of: cluster[0].cache).rows).obstacles == [])
+
+        cluster[3].crash()
+
+        var isComplete = false
+        for _ in 0..<600 where !isComplete {
+            isComplete = SyncReport(rows: await LoadReport(of: cluster[0].cache).rows).obstacles.isEmpty
+            if !isComplete { cluster.advance(by: .milliseconds(100)) }
+        }
+        #expect(isComplete)
+        #expect((0..<3).reduce(0) { $0 + cluster[$1].cache.statistics.settledSlotCount } == 2 * 16_384)
+    }
+
+    @Test("What a program says of itself reaches the other members")
+    func program() async throws {
+        let cluster = try TestCluster(memberCount: 2)
+        var program = MemberHealth.Program()
+        (program.version, program.wallMilliseconds, program.leaveSeconds, program.leaveLimitInSeconds) = (
+            "9", 1, 2, 3
+        )
+        (program.certificateExpiryInMilliseconds, program.errorCount, program.isSnapshotFailing) = (
+            4, 5, true
+        )
+        (program.durationCounts, program.settings) = ([6, 7], [.init(name: "ttl", value: "1h")])
+        cluster[1].cache.replica.program.report { [program] in program }
+
+        let report = await LoadReport(of: cluster[0].cache)
+
+        #expect(report.rows.map(\.load?.health?.program) == [nil, program])
     }
 
     @Test("An older member has no figures, and the shortest round trip of a zone stands for it")

@@ -42,7 +42,7 @@ struct MemberReport {
                 ? store.usage(of: .zero).entryCount : KeyCensus(of: store).entryCount(in: slots))
     }
 
-    private var custody: Custody {
+    fileprivate var custody: Custody {
         var custody = Custody(
             placement: replica.ownership.table.fingerprint, ownedSlotCount: replica.slots.ownedCount,
             settledSlotCount: replica.slots.settledCount, wasSettled: replica.slots.wasSettled,
@@ -109,6 +109,12 @@ extension Replica {
         load.roundTrips = ownership.proximity.zones.compactMap { report in
             report.roundTrip.map { MemberLoad.RoundTrip(zone: report.zone, duration: $0) }
         }
+        var health = MemberHealth(custody: MemberReport(replica: self).custody)
+        health.hotKeys = store.hotKeys(limit: MemberHealth.maximumHotKeyCount).map {
+            MemberHealth.HotKey(named: $0.key, sampledCount: $0.sampledCount)
+        }
+        health.program = program.health
+        load.health = health
         return load
     }
 }

@@ -32,6 +32,7 @@ package final class Replica: Sendable {
     package let snapshots: SnapshotDesk
     package let changedKeys = ChangedKeys()
     package let clients = ClientService()
+    package let program = HostProgram()
     package let collections = CollectionGate()
     package let locks: KeyLocks
     package let upkeep = Upkeep()

@@ -26,6 +26,8 @@ package struct MemberLoad: Hashable, Sendable {
     package var acceptedWriteCount: UInt64 = 0
     package var evictionCount: UInt64 = 0
     package var roundTrips: [RoundTrip] = []
+    /// `nil` from a member of 0.3.0.
+    package var health: MemberHealth?
 
     package init() {}
 
@@ -41,6 +43,7 @@ package struct MemberLoad: Hashable, Sendable {
             let zone = try reader.readText("zone", maximumByteCount: Self.maximumZoneByteCount)
             roundTrips.append(RoundTrip(zone: zone, duration: .nanoseconds(try reader.readVariableInteger())))
         }
+        if reader.remainingByteCount > 0 { health = try MemberHealth(from: &reader) }
     }
 
     func write(to writer: inout WireWriter) {
@@ -55,5 +58,6 @@ package struct MemberLoad: Hashable, Sendable {
             writer.writeText(roundTrip.zone)
             writer.writeVariableInteger(roundTrip.duration.wholeNanoseconds)
         }
+        health?.write(to: &writer)
     }
 }

@@ -56,7 +56,7 @@ extension KeyPage {
 }
 
 extension Custody {
-    fileprivate init(from reader: inout WireReader) throws(WireError) {
+    init(from reader: inout WireReader) throws(WireError) {
         let flags = try reader.readUInt8()
         self.init(
             placement: try reader.readUInt64(),
@@ -68,7 +68,14 @@ extension Custody {
         hasOverflow = flags & Flag.hasOverflow != 0
     }
 
-    fileprivate var flags: UInt8 {
+    func write(to writer: inout WireWriter) {
+        writer.write(flags)
+        writer.write(placement)
+        writer.writeCount(ownedSlotCount)
+        writer.writeCount(settledSlotCount)
+    }
+
+    private var flags: UInt8 {
         (wasSettled ? Flag.wasSettled : 0) | (isLeaving ? Flag.isLeaving : 0)
             | (expectsChange ? Flag.expectsChange : 0) | (lacksCopies ? Flag.lacksCopies : 0)
             | (lacksRoom ? Flag.lacksRoom : 0) | (hasOverflow ? Flag.hasOverflow : 0)
@@ -141,10 +148,7 @@ extension WireWriter {
             write(Tag.keyEvents)
         case .owns(let custody):
             write(Tag.custody)
-            write(custody.flags)
-            write(custody.placement)
-            writeCount(custody.ownedSlotCount)
-            writeCount(custody.settledSlotCount)
+            custody.write(to: &self)
         }
     }
 }

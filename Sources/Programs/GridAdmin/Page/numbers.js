@@ -7,13 +7,21 @@ let formerLoad = null;
 // Gives each member its rate of requests, and keeps what all have done since the former report.
 function remember(load) {
   const former = new Map((formerLoad?.members || []).map(function (member) { return [member.name, member]; }));
-  const sample = { hits: 0, reads: 0, rate: 0 };
+  const sample = { hits: 0, reads: 0, rate: 0, errors: 0, evictions: 0, durations: [] };
   for (const member of load.members) {
     const before = former.get(member.name);
     // Sums would jump whenever a member restarts or misses a report.
     if (member.status !== "answered" || before?.status !== "answered" || before.epoch !== member.epoch) continue;
     const reads = member.hits + member.misses - before.hits - before.misses;
-    member.rate = (reads + member.accepted_writes - before.accepted_writes) / Math.max(0.001, (load.now_ms - formerLoad.now_ms) / 1000);
+    const elapsed = Math.max(0.001, (load.now_ms - formerLoad.now_ms) / 1000);
+    member.rate = (reads + member.accepted_writes - before.accepted_writes) / elapsed;
+    sample.evictions += (member.evictions - before.evictions) / elapsed;
+    if (member.command_durations && before.command_durations) {
+      sample.errors += (member.command_errors - before.command_errors) / elapsed;
+      member.command_durations.forEach(function (count, index) {
+        sample.durations[index] = (sample.durations[index] || 0) + count - before.command_durations[index];
+      });
+    }
     sample.hits += member.hits - before.hits;
     sample.reads += reads;
     sample.rate += member.rate;
@@ -52,11 +60,41 @@ function showNumbers(cluster, stats) {
   }));
   say("live-note", (zones.size > 0 ? "in " + zones.size + (zones.size === 1 ? " zone" : " zones") : "no zones configured")
     + ", " + number(stats.clients) + (stats.clients === 1 ? " client" : " clients") + " on this node");
+}
 
-  figure("settled", percent(stats.settled_slots, stats.owned_slots), "synced");
-  fill("settled-bar", stats.settled_slots, stats.owned_slots);
-  const sending = stats.replication.reduce(function (sum, peer) { return sum + peer.waiting_slots; }, 0);
-  say("settled-note", sending > 0 ? number(sending) + " slots to send" : "nothing to send");
+// The upper bound of the bucket with the 99th percentile; null without any command.
+function highDuration(counts, bounds) {
+  let rest = counts.reduce(function (sum, count) { return sum + count; }, 0) * 0.99;
+  if (rest === 0) return null;
+  return bounds[counts.findIndex(function (count) { return (rest -= count) <= 0; })] ?? Infinity;
+}
+
+function showRate(id, name, note) {
+  const rates = samples.map(function (sample) { return sample[name]; });
+  figure(id, rates.length > 0 ? number(Math.ceil(rates[rates.length - 1])) : "–");
+  say(id + "-note", note);
+  drawLine(id + "-line", rates, Math.max(1, ...rates));
+}
+
+function showLatency(load, scope) {
+  const longest = Math.max(...load.duration_bounds_seconds);
+  const times = samples.map(function (sample) { return highDuration(sample.durations, load.duration_bounds_seconds); });
+  const latest = times[times.length - 1] ?? null;
+  figure("latency", latest === null ? "–" : latest > longest ? "> " + seconds(longest) : "≤ " + seconds(latest));
+  say("latency-note", "Redis and memcached " + scope);
+  const drawn = times.map(function (time) { return time === null ? null : Math.min(time, longest); });
+  drawLine("latency-line", drawn, Math.max(0.001, ...drawn));
+}
+
+function showSync(sync) {
+  if (sync.is_complete || sync.synced_slots < sync.owned_slots) {
+    // Rounding must not show a cluster as synced too early.
+    figure("settled", Math.floor(sync.synced_slots / Math.max(1, sync.owned_slots) * 100) + " %", "synced");
+  } else {
+    figure("settled", "–", "not complete");
+  }
+  fill("settled-bar", sync.synced_slots, sync.owned_slots);
+  say("settled-note", sync.obstacles[0] || "every key has all its replicas");
 }
 
 function hitRatio(figures) {
@@ -71,15 +109,16 @@ function showTotals(load) {
   say("ratio-note", number(total.hits + total.misses) + " reads " + scope);
   drawLine("ratio-line", samples.map(function (sample) { return sample.reads > 0 ? sample.hits / sample.reads : null; }), 1);
 
-  const rates = samples.map(function (sample) { return sample.rate; });
-  figure("rate", rates.length > 0 ? number(Math.round(rates[rates.length - 1])) : "–");
-  say("rate-note", "reads and writes " + scope);
-  drawLine("rate-line", rates, Math.max(1, ...rates));
+  showRate("rate", "rate", "reads and writes " + scope);
+  showRate("errors", "errors", "timeouts, unavailable owners, no memory");
+  showRate("evictions", "evictions", number(total.evictions) + " so far " + scope);
+  showLatency(load, scope);
+  showSync(load.sync);
 
   figure("memory", ...bytes(total.memory_used_bytes));
   fill("memory-bar", total.memory_used_bytes, total.memory_limit_bytes);
   say("memory-note", "of " + bytes(total.memory_limit_bytes).join(" ") + " " + scope + ", " + number(total.entries)
-    + " entries with replicas" + (total.evictions > 0 ? ", " + number(total.evictions) + " evicted" : ""));
+    + " entries with replicas");
 }
 
 function cell(text) { return element("td", {}, text); }

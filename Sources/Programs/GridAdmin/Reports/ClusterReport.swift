@@ -15,26 +15,30 @@ struct ClusterReport {
     let startedAt: WallTime
     let now: WallTime
     let history: [EventHistory.Entry]
+    /// Only on request, because a silent member delays it.
+    var sync: SyncReport?
 
     var document: DocumentValue {
         let ring = cache.ring
         let shares = ring.shares
-        return .map([
-            .init("cluster", .text("\(cache.host.identity.cluster)")),
-            .init("node", .text(cache.memberName)),
-            .init("address", .text(cache.address)),
-            .init("version", .text(version)),
-            .init("is_ready", .boolean(obstacle == nil)),
-            .init("obstacle", obstacle.map(DocumentValue.text) ?? .literal("null")),
-            .init("is_held_down", .boolean(cache.host.overview.condition.isHeldDown)),
-            .init("started_at_ms", .number(startedAt.milliseconds)),
-            .init("now_ms", .number(now.milliseconds)),
-            .init("view", .text(String(cache.statistics.viewFingerprint, radix: 16))),
-            .init("ring", .text(String(ring.fingerprint, radix: 16))),
-            .init("members", .list(cache.members.map { Self.document(of: $0, shares[$0.name]) })),
-            .init("events", .list(history.map(Self.document))),
-            .init("snapshots", SnapshotRoute(cache: cache).document),
-        ])
+        return .map(
+            [
+                .init("cluster", .text("\(cache.host.identity.cluster)")),
+                .init("node", .text(cache.memberName)),
+                .init("address", .text(cache.address)),
+                .init("version", .text(version)),
+                .init("is_ready", .boolean(obstacle == nil)),
+                .init("obstacle", obstacle.map(DocumentValue.text) ?? .literal("null")),
+                .init("is_held_down", .boolean(cache.host.overview.condition.isHeldDown)),
+                .init("started_at_ms", .number(startedAt.milliseconds)),
+                .init("now_ms", .number(now.milliseconds)),
+                .init("view", .text(String(cache.statistics.viewFingerprint, radix: 16))),
+                .init("ring", .text(String(ring.fingerprint, radix: 16))),
+                .init("members", .list(cache.members.map { Self.document(of: $0, shares[$0.name]) })),
+                .init("events", .list(history.map(Self.document))),
+                .init("snapshots", SnapshotRoute(cache: cache).document),
+                .init("replica_count", .number(cache.host.identity.settings.replicaCount)),
+            ] + (sync.map { [.init("sync", $0.document)] } ?? []))
     }
 
     private static func document(of member: GridCache.Member, _ share: GridCache.Ring.Share?) -> DocumentValue

@@ -1,4 +1,5 @@
 import GridCache
+import GridCommands
 import GridDeterminism
 import GridDocument
 import GridDriver
@@ -16,6 +17,7 @@ struct LoadReport {
         let zone: String
         /// `nil` when it is silent.
         var answer: MemberAnswer?
+        var answeredAt = WallTime(milliseconds: 0)
 
         var load: MemberLoad? { if case .load(let load) = answer { load } else { nil } }
     }
@@ -31,8 +33,14 @@ struct LoadReport {
         .map([
             .init("now_ms", .number(askedAt.milliseconds)),
             .init("total", .map(Self.sums(of: rows.compactMap(\.load)))),
-            .init("members", .list(rows.map(Self.document))),
+            .init("members", .list(rows.map(document))),
             .init("round_trips", .list(roundTrips)),
+            .init("sync", SyncReport(rows: rows).document),
+            .init(
+                "duration_bounds_seconds",
+                .list(
+                    FamilyCounts.boundsInMicroseconds.map { .literal(Duration.microseconds($0).secondsText) })
+            ),
         ])
     }
 
@@ -49,13 +57,33 @@ struct LoadReport {
         }
     }
 
-    private static func document(of row: Row) -> DocumentValue {
+    private func document(of row: Row) -> DocumentValue {
         let status = row.load != nil ? "answered" : row.answer == nil ? "silent" : "too_old"
         let head: [DocumentValue.Field] = [
             .init("name", .text(row.node.name)), .init("epoch", .text("\(row.node.epoch)")),
             .init("zone", .text(row.zone)), .init("status", .text(status)),
         ]
-        return .map(head + (row.load.map { sums(of: [$0]) } ?? []))
+        guard let load = row.load else { return .map(head) }
+        let room = load.health.map { [DocumentValue.Field("can_take_over", .boolean(!$0.custody.lacksRoom))] }
+        let program = load.health?.program.map { fields(of: $0, answeredAt: row.answeredAt) }
+        return .map(head + Self.sums(of: [load]) + (room ?? []) + (program ?? []))
+    }
+
+    private func fields(of program: MemberHealth.Program, answeredAt: WallTime) -> [DocumentValue.Field] {
+        // The member has read its clock between the question and the answer, so its offset is at least this.
+        let time = Int64(clamping: program.wallMilliseconds)
+        let nearest = min(max(time, Int64(askedAt.milliseconds)), Int64(answeredAt.milliseconds))
+        let expiry = program.certificateExpiryInMilliseconds
+        return [
+            .init("version", .text(program.version)), .init("clock_offset_ms", .number(time - nearest)),
+            .init("estimated_leave_seconds", .number(program.leaveSeconds)),
+            .init("leave_limit_seconds", .number(program.leaveLimitInSeconds)),
+            .init("certificate_expires_at_ms", expiry == 0 ? .literal("null") : .number(expiry)),
+            .init("is_snapshot_failing", .boolean(program.isSnapshotFailing)),
+            .init("command_errors", .number(program.errorCount)),
+            .init("command_durations", .list(program.durationCounts.map { .number($0) })),
+            .init("settings", .map(program.settings.map { .init($0.name, .text($0.value)) })),
+        ]
     }
 
     /// The figures have the names of `/v1/stats`.
@@ -91,7 +119,9 @@ extension LoadReport {
             }
         }
         let cancel = host.schedule(after: Self.patience) { answered.finish() }
-        for await (index, answer) in answers.prefix(live.count) { rows[index].answer = answer }
+        for await (index, answer) in answers.prefix(live.count) {
+            (rows[index].answer, rows[index].answeredAt) = (answer, SystemClock().wall)
+        }
         cancel()
     }
 }

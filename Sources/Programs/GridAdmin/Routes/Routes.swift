@@ -59,7 +59,12 @@ struct Routes: Sendable {
         case "/livez": return await liveness
         case "/readyz": return await readyResponse
         case "/metrics": return metrics
-        case "/v1/cluster": return .json(await clusterReport.document)
+        case "/v1/cluster":
+            var report = await clusterReport
+            if request.parameters["sync"] == "true" {
+                report.sync = SyncReport(rows: await LoadReport(of: node.cache).rows)
+            }
+            return .json(report.document)
         case "/v1/load": return .json(await LoadReport(of: node.cache).document)
         case "/v1/ring": return .json(node.cache.ring.document)
         case "/v1/safe-to-stop": return .json(await safetyReport.document)

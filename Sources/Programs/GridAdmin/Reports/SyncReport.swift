@@ -1,0 +1,39 @@
+import GridDocument
+import GridIdentity
+import GridReplication
+
+/// Whether every key of the cluster has all its replicas, by what each live member says of itself.
+struct SyncReport {
+    let rows: [LoadReport.Row]
+
+    var document: DocumentValue {
+        .map([
+            .init("is_complete", .boolean(obstacles.isEmpty)),
+            .init("owned_slots", .number(custodies.reduce(0) { $0 + $1.ownedSlotCount })),
+            .init("synced_slots", .number(custodies.reduce(0) { $0 + $1.settledSlotCount })),
+            .init("obstacles", .list(obstacles.map(DocumentValue.text))),
+        ])
+    }
+
+    /// A sentence for each reason to think otherwise.
+    var obstacles: [String] {
+        let own = rows.compactMap(Self.obstacle)
+        let isPlaced =
+            Set(custodies.map(\.placement)).count == 1 && !custodies.contains(where: \.expectsChange)
+        return own.isEmpty && !isPlaced ? ["the members do not agree on the placement yet"] : own
+    }
+
+    private var custodies: [Custody] { rows.compactMap { $0.load?.health?.custody } }
+
+    private static func obstacle(in row: LoadReport.Row) -> String? {
+        let name = row.node.name.quotedForMessage
+        guard let custody = row.load?.health?.custody else {
+            return row.answer == nil ? "\(name) does not reply" : "\(name) is too old to tell"
+        }
+        if custody.settledSlotCount < custody.ownedSlotCount {
+            return "\(name) has synced \(custody.settledSlotCount) of its \(custody.ownedSlotCount) slots"
+        }
+        if custody.lacksCopies { return "\(name) has refused replicas because it is out of memory" }
+        return custody.hasOverflow ? "\(name) has writes that another owner has missed" : nil
+    }
+}
