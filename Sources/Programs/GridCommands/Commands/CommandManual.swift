@@ -71,7 +71,7 @@ struct CommandManual {
         move key index: Moves a key to another database.
         object: Commands that inspect a key.
         object|encoding key: Returns the encoding that Redis would use for the value.
-        object|freq key: Returns an error, because access frequency is not tracked per key.
+        object|freq key: Returns how often a hot key is read, on a logarithmic scale up to 255; 0 for any other key.
         object|idletime key: Returns the seconds since a key was written.
         object|refcount key: Always returns 1.
         persist key: Removes a key's expiry.

@@ -40,11 +40,13 @@ extension CommandTable {
         }
     }
 
-    /// `OBJECT FREQ key`: an error, as from a Redis that evicts what was not used lately.
+    /// `OBJECT FREQ key`, with which `redis-cli --hotkeys` ranks the keys.
     static func tellFrequency(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        describe(request, client) { _, reply in
-            reply.writeError(
-                Array("ERR An LFU maxmemory policy is not selected, access frequency not tracked.".utf8))
+        let key = request.bytes(at: 2)
+        return .proceed([client.read(key)]) { answers, client in
+            guard answers[0].entry == nil else { return .administer(.tellFrequency(key)) }
+            client.reply.writeNull()
+            return .replied
         }
     }
 

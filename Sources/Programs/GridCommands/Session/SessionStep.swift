@@ -89,6 +89,8 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case saveSnapshot
     /// When the latest snapshot was completed, in seconds since 1970; answered by ``AdministrativeAnswer/count(_:)``.
     case tellLatestSave
+    /// How often the cluster reads the key of this name, from 0 to 255; answered by ``AdministrativeAnswer/count(_:)``.
+    case tellFrequency([UInt8])
     /// Follow what ``CommandSession/tracking`` says now; answered by ``AdministrativeAnswer/done``.
     case changeTracking
     /// The settings whose names match any of the patterns; answered by ``AdministrativeAnswer/settings(_:)``.

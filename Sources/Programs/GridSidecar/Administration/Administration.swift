@@ -32,6 +32,7 @@ final class Administration: Sendable {
     let encodings = EncodingSettings()
     let percentiles = Locked(Percentile.standard)
     private let flusher: Flusher
+    private let hotKeys: HotKeyCensus
     private let baseline = StatisticsBaseline()
     private let pace = ServerPace(since: SystemClock().monotonic)
 
@@ -48,6 +49,7 @@ final class Administration: Sendable {
         self.facilities = facilities
         trackedKeys = TrackedKeys(of: node.replica, on: node.loops[0])
         flusher = Flusher(of: node)
+        hotKeys = HotKeyCensus(of: node)
         self.reports = reports
         exchange = ReportExchange(of: node, channels, into: reports)
         sentinel = SentinelService(names: configuration.sentinelNames, of: node, exchange)
@@ -137,6 +139,8 @@ final class Administration: Sendable {
             // Before the first save Redis tells its start, which the epoch is.
             let time = node.snapshots?.statistics.completedAt?.milliseconds ?? node.identity.node.epoch
             completion(.count(Int(time / 1_000)))
+        case .tellFrequency(let name):
+            hotKeys.findFrequency(ofKey: name, on: plane) { completion(.count($0)) }
         case .describeCluster(let form):
             directory.findTopology(on: plane) { topology in
                 completion(topology.map { .cluster($0, as: form) } ?? .failed(.notReady))

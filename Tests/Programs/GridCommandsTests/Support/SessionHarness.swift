@@ -164,7 +164,7 @@ final class SessionHarness {
         switch request {
         case .saveSnapshot: return .begunSaving
         case .publishCommitted: return .silent
-        case .publish, .countPatterns, .tellLatestSave: return .count(0)
+        case .publish, .countPatterns, .tellLatestSave, .tellFrequency: return .count(0)
         case .listChannels: return .names([])
         case .countListeners(let topics): return .counts(topics.map { .init(name: $0.name, count: 0) })
         case .describeCluster: return .failed(.notReady)
