@@ -17,7 +17,8 @@ struct SelfDescriptionTests {
 
     @Test("The manual page has an entry for every option that the help lists", arguments: programs)
     func manual(program: String) async throws {
-        let options = try await run(program, "--help").output.matches(
+        let request = ["gridcached": ["--help-all"], "gridctl": ["help", "snapshot"]][program] ?? ["--help"]
+        let options = try await FinishedProgram(Built.program(program), request).output.matches(
             of: /\n {0,2}(--[a-z0-9-]+)( [A-Za-z\[]|  |\n)/)
         let manual = try await run(program, "manual").output.replacing("\\-", with: "-")
 

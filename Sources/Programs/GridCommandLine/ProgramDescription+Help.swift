@@ -5,7 +5,10 @@ extension ProgramDescription {
         let parts =
             ["\(name): \(summary)", usage.joined(separator: "\n")] + paragraphs.map { wrapped($0) } + [
                 table("Commands", commands.map { ($0.name, $0.documentation.firstSentence) }),
-                table("Options", optionGroups.flatMap(\.options).map { ($0.synopsis, $0.documentation) }),
+                listsOptionsInHelp
+                    ? table(
+                        "Options", optionGroups.flatMap(\.options).map { ($0.synopsis, $0.documentation) })
+                    : "Run '\(name) help COMMAND' for the options of a command.",
                 wrapped(exitStatus),
             ]
         return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")

@@ -23,6 +23,8 @@ package struct ProgramDescription: Equatable, Sendable {
     package var options: [CommandOption] = []
     /// The options that the manual page documents once; any other is documented below its command.
     package var optionGroups: [OptionGroup] = []
+    /// Whether the help lists those, too, and not only the help of each command.
+    package var listsOptionsInHelp = true
     /// Sentences; empty when there is nothing to say.
     package var exitStatus = ""
     /// Whether an option may be given more than once.

@@ -29,8 +29,9 @@ extension Daemon {
             return refuse(error.problems, "configuration.refused")
         }
         var waiting = latest.changesThatWait(since: configuration)
+        let contents: FileContents
         do throws(ConfigurationProblems) {
-            let contents = try latest.readFiles()
+            contents = try latest.readFiles()
             try adoptCredentials(contents, waiting)
             // Nothing fails from here on.
             admin?.adopt(
@@ -51,7 +52,7 @@ extension Daemon {
         if memoryLimit != cache.memoryLimitInBytes, (try? cache.setMemoryLimit(memoryLimit)) == nil {
             waiting.append("storage.max_memory_mb")
         }
-        for warning in latest.warnings {
+        for warning in latest.warnings(with: contents) {
             log.write(LogEvent(.warn, "configuration.doubtful").with("reason", warning))
         }
         for setting in waiting {

@@ -169,7 +169,7 @@ struct Daemon {
 
     private func start() async {
         let (log, node, ordered) = (log, node, ordered)
-        for warning in configuration.warnings {
+        for warning in configuration.warnings(with: files) {
             log.write(LogEvent(.warn, "configuration.doubtful").with("reason", warning))
         }
         for setting in configuration.explicitSettings {

@@ -12,7 +12,7 @@ enum DescriptionCommand: Equatable {
 
     /// Recognises the command; `nil` when the arguments are another one, or ask for help.
     init?(_ arguments: [String]) {
-        guard !arguments.contains("--help") else { return nil }
+        guard !arguments.contains("--help"), !arguments.contains("--help-all") else { return nil }
         switch arguments.first {
         case "manual":
             self = arguments.count == 1 ? .manual : .misuse(usage: "manual")

@@ -49,8 +49,9 @@ import GridYAML
 
     /// Says that a node would start, and what is probably not meant.
     private static func check(_ configuration: SidecarConfiguration) throws(ConfigurationProblems) {
-        _ = try configuration.readFiles()
-        for warning in configuration.warnings { StandardStream.output.write("warning: \(warning)\n") }
+        for warning in configuration.warnings(with: try configuration.readFiles()) {
+            StandardStream.output.write("warning: \(warning)\n")
+        }
         StandardStream.output.write("configuration is valid\n")
     }
 }

@@ -44,6 +44,18 @@ extension SidecarConfiguration {
         return contents
     }
 
+    /// What is probably not meant, in the settings and in the files that they name.
+    func warnings(with files: FileContents) -> [ConfigurationProblem] {
+        let path = "resp.users_file"
+        return warnings
+            + (files.users?.linesWithoutState ?? []).map {
+                ConfigurationProblem(
+                    origin(of: path), path: path,
+                    "the user in line \($0) cannot log in; add 'on' after its name, or 'off' if that is meant"
+                )
+            }
+    }
+
     /// Who may ask what at the HTTP port.
     private func accessPolicy() throws(ConfigurationProblems) -> AccessPolicy {
         guard !http.tokenFile.isEmpty else { return AccessPolicy(hostNames: http.hostNames) }

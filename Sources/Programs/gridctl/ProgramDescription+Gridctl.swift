@@ -7,6 +7,7 @@ extension ProgramDescription {
         program.synopses = ["COMMAND [OPTION VALUE]..."]
         program.commands = CommandSpecification.all.map(\.description)
         program.optionGroups = [OptionGroup(program.commandOptions)]
+        program.listsOptionsInHelp = false
         program.exitStatus =
             "Exit status: 0 on success, 1 if the command or its check fails, 2 for invalid arguments."
         return program

@@ -91,9 +91,24 @@ struct CommandLineTests {
         #expect(try ConfigurationSources("--weight", "x", "--version").load() == .print("gridcached 0.3.0\n"))
     }
 
+    @Test("The short help fits two screens, and names 15 settings that exist")
+    func shortHelp() throws {
+        guard case .print(let text) = try ConfigurationSources("--help").load() else {
+            Issue.record("no help")
+            return
+        }
+
+        let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
+        let flags = Set(text.matches(of: /--[a-z][a-z-]+/).map { String($0.output) })
+        #expect(lines.count <= 48 && lines.allSatisfy { $0.count <= 100 })
+        #expect(flags.subtracting(Setting.all.map(\.flag)) == ["--config", "--help-all", "--version"])
+        #expect(flags.count == 15 + 3)
+    }
+
     @Test("The help is printed whatever else is said, and explains every setting within 100 columns")
     func help() throws {
-        guard case .print(let text) = try ConfigurationSources("--zone", "--help", "--nonsense").load() else {
+        guard case .print(let text) = try ConfigurationSources("--zone", "--help-all", "--nonsense").load()
+        else {
             Issue.record("no help")
             return
         }

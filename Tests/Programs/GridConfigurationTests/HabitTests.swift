@@ -29,6 +29,55 @@ struct HabitTests {
     }
 
     @Test(
+        "A duration that may count milliseconds or nanoseconds is refused with both, unless the file is GridKV's"
+    )
+    func ambiguousDuration() throws {
+        #expect(
+            ConfigurationSources(file: identity + "ttl: 3600000").problems == [
+                "node.yaml:3:6: ttl: 3600000 is ambiguous; write 1h if it counts milliseconds, or 3ms600us if it counts "
+                    + "nanoseconds, as in GridKV"
+            ])
+        for file in ["ttl: 60000000000\nnetwork: {max_idle: 1}", "read_timeout: 2000000000"] {
+            #expect(ConfigurationSources(file: identity + file).problems == [])
+        }
+    }
+
+    @Test(
+        "The flags, settings and files of Redis get a pointer to their equivalents, and no password is repeated"
+    )
+    func redis() {
+        #expect(
+            ConfigurationSources("--port", "7000").problems == [
+                "--port: this is a flag of Redis; use --resp-bind-addr, such as 0.0.0.0:6379"
+            ])
+        #expect(
+            ConfigurationSources(file: "maxmemory: 1gb").problems == [
+                "node.yaml:1:1: maxmemory: this is a setting of Redis; use storage.max_memory_mb"
+            ])
+        let problems = ConfigurationSources(
+            file: "# Redis\nbind ::1\nhz 10\nrequirepass planted\nsave 1 1\nsave 2 2\n"
+        ).problems
+        #expect(problems.count == 4 && problems[0].contains("looks like a redis.conf"))
+        #expect(problems[2].hasPrefix("node.yaml:4:1: requirepass: use resp.users_file"))
+        #expect(!problems.joined().contains("planted"))
+    }
+
+    @Test(
+        "A file without settings, and an IPv4 listener of a node with an IPv6 address, get a warning",
+        arguments: [
+            ("\n", "the file is empty"),
+            (
+                "local_address: '[2001:db8::1]:7946'\ninsecure: true\nresp.bind_addr: ':6379'",
+                "write [::]:6379"
+            ),
+        ])
+    func doubts(file: String, words: String) throws {
+        #expect(
+            try ConfigurationSources(file: file).configuration().warnings.map { $0.message.contains(words) }
+                == [true])
+    }
+
+    @Test(
         "A setting under another name is refused with its own",
         arguments: [("log_level", "log.level"), ("seeds", "seed_addrs"), ("replicas", "replica_count")])
     func paraphrase(name: String, meant: String) {

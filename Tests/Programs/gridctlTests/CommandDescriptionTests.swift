@@ -8,16 +8,18 @@ import Testing
 struct CommandDescriptionTests {
     private let program = ProgramDescription.gridctl
 
-    @Test("The help and the manual name every command and every option")
+    @Test("The help lists the commands, that of a command its options, and the manual both")
     func complete() {
         let (commands, manual) = (program.commands, program.manualPage)
         for command in commands {
             #expect(program.helpText.contains("\n  \(command.name)  "))
             #expect(program.helpText(about: command.name).contains("gridctl \(command.synopsis)"))
+            #expect(
+                command.options.allSatisfy { program.helpText(of: command).contains("\n  \($0.synopsis)  ") })
             #expect(manual.contains("\n.B \(command.synopsis.replacing("-", with: "\\-"))\n"))
         }
         for option in commands.flatMap(\.options) {
-            #expect(program.helpText.contains("\n  \(option.synopsis)  "))
+            #expect(!program.helpText.contains("\n  \(option.synopsis)  "))
             #expect(
                 manual.contains("\n.B \(option.synopsis.replacing("-", with: "\\-"))\n"))
         }

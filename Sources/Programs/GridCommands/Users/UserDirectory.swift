@@ -3,6 +3,8 @@ import GridDeterminism
 
 /// The users of a node, and who has tried wrong passwords lately.
 package final class UserDirectory: Sendable {
+    /// The lines of the users that are disabled only because they lack `on`.
+    package let linesWithoutState: [Int]
     private let users: Locked<[User]>
     private let throttle = Locked(GuessThrottle())
 
@@ -12,7 +14,7 @@ package final class UserDirectory: Sendable {
     ///
     /// - Throws: ``Problem`` with the number of the line.
     package init(_ text: String) throws(Problem) {
-        var users: [User] = []
+        var (users, linesWithoutState) = ([User](), [Int]())
         let lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r" || $0 == "\r\n" }
         for (index, line) in lines.enumerated() {
             guard let first = line.first(where: { !$0.isWhitespace }), first != "#" else { continue }
@@ -20,11 +22,14 @@ package final class UserDirectory: Sendable {
                 let user = try User(line)
                 guard !users.contains(where: { $0.name == user.name }) else { throw .repeated(user.name) }
                 users.append(user)
+                let rules = line.split(whereSeparator: \.isWhitespace).dropFirst(2).map { $0.lowercased() }
+                if !user.isEnabled, !rules.contains("off") { linesWithoutState.append(index + 1) }
             } catch {
                 throw Problem(line: index + 1, reason: error)
             }
         }
         if !users.contains(where: { $0.name == User.nobody.name }) { users.append(.nobody) }
+        self.linesWithoutState = linesWithoutState
         self.users = Locked(users.sorted { $0.name < $1.name })
     }
 

@@ -41,9 +41,17 @@ extension SettingLayer {
         let input = DocumentNode(.scalar(duration, isQuoted: false), at: assignment.input.position)
         guard !setting.accepts(assignment.input), setting.accepts(input) else { return }
         assignments[index].input = input
-        warnings.append(
+        let other = DocumentNode(.scalar("\(count)ms", isQuoted: false), at: input.position)
+        // Only a field of its own shows that a file is GridKV's.
+        guard gridKVAssignments.isEmpty, setting.accepts(other) else {
+            let message = "read as nanoseconds, as Go writes them: \(duration)"
+            return warnings.append(ConfigurationProblem(assignment.origin, path: setting.path, message))
+        }
+        problems.append(
             ConfigurationProblem(
-                assignment.origin, path: setting.path, "read as nanoseconds, as Go writes them: \(duration)"))
+                assignment.origin, path: setting.path,
+                "\(count) is ambiguous; write \(ScalarSpelling.duration(.milliseconds(count))) if it counts milliseconds, "
+                    + "or \(duration) if it counts nanoseconds, as in GridKV"))
     }
 
     private mutating func translate(_ assignment: GridKVAssignment) {

@@ -41,7 +41,8 @@ package struct ConfigurationLoader: Sendable {
     /// - Throws: Everything that is wrong. Combinations are checked when every single value is right.
     package func load() throws(ConfigurationProblems) -> ConfigurationOutcome {
         let flags = FlagScanner(arguments)
-        if flags.asksForHelp { return .print(Setting.helpText) }
+        if flags.asksForFullHelp { return .print(Setting.helpText) }
+        if flags.asksForHelp { return .print(shortHelpText) }
         if flags.asksForVersion { return .print("gridcached \(programVersion)\n") }
         let variables = EnvironmentScanner(environment)
 

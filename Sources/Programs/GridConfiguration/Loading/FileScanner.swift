@@ -18,6 +18,16 @@ struct FileScanner {
     /// Reads all of `bytes`; `fileName` is repeated in messages.
     init(_ bytes: [UInt8], fileName: String, parse: DocumentParser) {
         self.fileName = fileName
+        if case let directives = RedisDirective.all(in: bytes), !directives.isEmpty {
+            report(
+                nil, nil,
+                "this looks like a redis.conf; write the settings in YAML, such as 'storage.max_memory_mb: 1024'"
+            )
+            for (line, directive) in directives {
+                report(DocumentPosition(line: line, column: 1), directive.name, "use \(directive.equivalent)")
+            }
+            return
+        }
         let sink = DocumentProblemSink()
         let document = parse(bytes, fileName, sink)
         for problem in sink.problems {
@@ -88,6 +98,9 @@ struct FileScanner {
             let place = elsewhere.mapName.map { "in the map \($0)" } ?? "at the top level"
             report(field.keyPosition, shown, "this setting belongs \(place), as \(elsewhere.key)")
             return
+        }
+        if mapName != "network", mapName != "http", let directive = RedisDirective(named: field.key) {
+            return report(field.keyPosition, shown, "this is a setting of Redis; use \(directive.equivalent)")
         }
         if let meant = Setting.paraphrased(as: path),
             meant.mapName != mapName || !path.contains("_") && !path.contains("-")

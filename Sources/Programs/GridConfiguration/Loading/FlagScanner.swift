@@ -7,12 +7,14 @@ private import GridDocument
 struct FlagScanner {
     static let fileFlag = "--config"
     static let helpFlag = "--help"
+    static let fullHelpFlag = "--help-all"
     static let versionFlag = "--version"
 
     private(set) var layer = SettingLayer()
     /// The file that `--config` names.
     private(set) var filePath: String?
     private(set) var asksForHelp = false
+    private(set) var asksForFullHelp = false
     private(set) var asksForVersion = false
 
     private var scanner: ArgumentScanner
@@ -31,7 +33,7 @@ struct FlagScanner {
     }
 
     private mutating func reportStray(_ argument: String) {
-        let isFile = [".yaml", ".yml", ".json"].contains(where: argument.hasSuffix)
+        let isFile = [".yaml", ".yml", ".json", ".conf"].contains(where: argument.hasSuffix)
         let advice =
             argument.strayCharacterAdvice
             ?? (isFile ? "put \(Self.fileFlag) before a file" : "see gridcached --help")
@@ -43,6 +45,7 @@ struct FlagScanner {
         seenFlags.append(name)
         switch name {
         case Self.helpFlag: asksForHelp = true
+        case Self.fullHelpFlag: asksForFullHelp = true
         case Self.versionFlag: asksForVersion = true
         case Self.fileFlag: filePath = value(of: name, inline: inlineValue)
         default: scanSetting(name, inlineValue)
@@ -51,8 +54,12 @@ struct FlagScanner {
 
     private mutating func scanSetting(_ name: String, _ inlineValue: String?) {
         guard let index = Setting.all.firstIndex(where: { $0.flag == name }) else {
-            let all = [Self.fileFlag, Self.helpFlag, Self.versionFlag] + Setting.all.map(\.flag)
-            report(name, unknownName(name, of: "flag", among: all, prefix: "--"))
+            let all =
+                [Self.fileFlag, Self.helpFlag, Self.fullHelpFlag, Self.versionFlag] + Setting.all.map(\.flag)
+            let advice = RedisDirective(named: name.dropFirst(2)).map {
+                "this is a flag of Redis; use \(Self.asFlags($0.equivalent))"
+            }
+            report(name, advice ?? unknownName(name, of: "flag", among: all, prefix: "--"))
             // What follows was meant as the value.
             if inlineValue == nil { _ = scanner.takeValue() }
             return
@@ -61,6 +68,14 @@ struct FlagScanner {
         guard let text = value(of: name, inline: inlineValue, isBoolean: form == .boolean) else { return }
         layer.assignments.append(
             SettingAssignment(index: index, input: DocumentNode(argument: text), origin: .flag(name)))
+    }
+
+    /// The text with flags in place of the names of settings.
+    private static func asFlags(_ text: String) -> String {
+        text.split(separator: " ").map { word in
+            let name = word.prefix { $0 != "," }
+            return (Setting.all.first { $0.path == name }?.flag ?? String(name)) + word.dropFirst(name.count)
+        }.joined(separator: " ")
     }
 
     /// The value of the flag `name`, which is part of the same argument or the next one.

@@ -1,9 +1,10 @@
 extension Setting {
-    /// What `--help` prints.
+    /// What `--help-all` prints.
     package static var helpText: String {
         let general = [
             helpEntry("\(FlagScanner.fileFlag) FILE", "Read settings from a YAML or JSON file."),
-            helpEntry(FlagScanner.helpFlag, "Print this help."),
+            helpEntry(FlagScanner.helpFlag, "Print the most important settings."),
+            helpEntry(FlagScanner.fullHelpFlag, "Print all settings and commands."),
             helpEntry(FlagScanner.versionFlag, "Print the version."),
         ]
         var parts = [helpIntroduction, "General\n" + general.joined()]

@@ -59,6 +59,23 @@ struct CombinationChecks {
             }
         }
         checkPorts()
+        checkFamilies()
+    }
+
+    /// Peers, redirected clients and probes use the family of the node's own address.
+    private mutating func checkFamilies() {
+        guard configuration.node.address.host.contains(":") else { return }
+        let listeners =
+            [("network.bind_addr", configuration.network.bindAddress)] + clientPorts
+            + [
+                ("http.bind_addr", configuration.http.bindAddress),
+                ("http.h3.bind_addr", configuration.http.http3Address),
+            ]
+        for case (let setting, let address?) in listeners where address.host == "0.0.0.0" {
+            warn(setting, "local_address") {
+                "\($0[0]) takes only IPv4, but \($0[1]) is IPv6; write [::]:\(address.port), which takes both"
+            }
+        }
     }
 
     private mutating func checkInitialMembers() {
