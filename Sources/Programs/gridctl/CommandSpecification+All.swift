@@ -5,7 +5,8 @@ import GridIdentity
 // The table: every command, in the order of the help.
 
 extension CommandSpecification {
-    static let all: [CommandSpecification] = questions + changes + snapshots + certificates + descriptions
+    static let all: [CommandSpecification] =
+        [setup] + questions + changes + snapshots + certificates + descriptions
 
     // MARK: Options
 
@@ -31,6 +32,12 @@ extension CommandSpecification {
     private static let dayCount = Option("--days", "COUNT", "Validity of the certificate in days.")
 
     // MARK: Commands
+
+    private static let setup = CommandSpecification(
+        "init", followedBy: Operand(placeholder: "HOSTS"), InitCommand.options,
+        "Writes the configuration, secret, users and token for each host of a new cluster. HOSTS lists their addresses "
+            + "or names, each with its zone if there are several: 10.0.0.1=a,10.0.0.2=b,10.0.0.3=c. Overwrites nothing."
+    ) { arguments throws(CommandProblem) in try InitCommand(arguments).run() }
 
     private static let questions = [
         CommandSpecification(

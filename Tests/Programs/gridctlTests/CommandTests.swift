@@ -89,7 +89,7 @@ struct CommandTests {
     }
 
     private static let choices =
-        "commands: status, members, ring, stats, hotkeys, key, top, watch, record, bench, safe-to-stop, drain, resume, leave, "
+        "commands: init, status, doctor, members, ring, stats, hotkeys, key, top, watch, record, bench, safe-to-stop, drain, resume, leave, "
         + "forget, invalidate, clear, import, log-level, snapshot, pki, completion, manual, help, version"
 
     @Test(

@@ -1,0 +1,103 @@
+import GridCollections
+import GridCommandLine
+import GridConfiguration
+import GridDocument
+import GridRuntime
+import GridYAML
+
+#if canImport(Glibc)
+    import Glibc
+#else
+    import Darwin
+#endif
+
+/// Writes a ``HostSetup`` into a new folder.
+struct InitCommand {
+    static let options = [
+        CommandOption(
+            "--directory", "FOLDER", "The new folder (default: the name of the cluster).",
+            completedBy: .folder),
+        CommandOption("--cluster", "NAME", "The nodes' cluster_name (default: gridcache)."),
+        CommandOption("--memory", "SIZE", "Memory limit of each node, such as 4GB (default: 1GB)."),
+    ]
+
+    private let setup: HostSetup
+    private let directory: String
+
+    init(_ arguments: CommandArguments) throws(CommandProblem) {
+        let cluster = arguments["--cluster"] ?? "gridcache"
+        directory = arguments["--directory"] ?? cluster
+        setup = try HostSetup(
+            hosts: arguments.operand, cluster: cluster, memory: arguments["--memory"] ?? "1GB",
+            secrets: HostSetup.Secrets {
+                (0..<4).map { _ in SystemEntropy.seed().paddedHexadecimal }.joined()
+            })
+    }
+
+    func run() throws(CommandProblem) -> CommandResult {
+        for host in setup.hosts { try validate(host) }
+        try makeFolder(directory)
+        try write(setup.sharedFiles, into: directory)
+        try makeFolder("\(directory)/hosts")
+        for host in setup.hosts {
+            try makeFolder("\(directory)/hosts/\(host.name)")
+            try write(setup.files(of: host), into: "\(directory)/hosts/\(host.name)")
+        }
+        let first = setup.hosts[0].name
+        return CommandResult(
+            text: """
+                Wrote a folder for each host into \(directory)/hosts. Copy it to that host, and run in it as root:
+
+                  install --group gridcached --mode 0640 * \(HostSetup.folder)
+                  systemctl enable --now --no-block gridcached
+
+                Allow TCP port 7946 between the hosts, 6379 and 26379 from clients, and 7980 from operators. Then try:
+
+                  gridctl doctor --address \(first.contains(":") ? "[\(first)]" : first):7980 --token-file \(directory)/token
+                  REDISCLI_AUTH=$(cat \(directory)/password) redis-cli -h \(first) PING
+
+                Keep \(directory) secret. The user admin has the password in \(directory)/admin-password.
+                """)
+    }
+
+    /// Has the node's own loader judge the names and the size.
+    private func validate(_ host: HostSetup.Host) throws(CommandProblem) {
+        let bytes = Array(setup.configuration(of: host).utf8)
+        let loader = ConfigurationLoader(
+            arguments: ["--config", "gridcached.yaml"], environment: [], hostName: host.name,
+            readFile: { _ in bytes }, parse: DocumentReader.read)
+        do throws(ConfigurationProblems) {
+            _ = try loader.load()
+        } catch {
+            let problem = error.problems[0]
+            throw .misuse("nothing was written: \(problem.path.map { "\($0): " } ?? "")\(problem.message)")
+        }
+    }
+
+    private func makeFolder(_ path: String) throws(CommandProblem) {
+        // The path is lent for the call.
+        guard unsafe mkdir(path, 0o700) != 0 else { return }
+        guard errno == EEXIST else { throw Self.failure(of: path) }
+        throw CommandProblem(
+            message: "\(path) exists, and nothing is overwritten; name a new folder with --directory")
+    }
+
+    private func write(_ files: [(name: String, text: String)], into folder: String) throws(CommandProblem) {
+        for (name, text) in files {
+            let (path, bytes) = ("\(folder)/\(name)", Array(text.utf8))
+            // The path and the bytes are lent for the calls.
+            let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+            guard descriptor >= 0, let file = unsafe fdopen(descriptor, "w") else {
+                throw Self.failure(of: path)
+            }
+            let count = unsafe fwrite(bytes, 1, bytes.count, file)
+            guard unsafe fclose(file) == 0, count == bytes.count else { throw Self.failure(of: path) }
+        }
+    }
+
+    private static func failure(of path: String) -> CommandProblem {
+        // The text is copied at once.
+        let reason = unsafe String(cString: strerror(errno))
+        return CommandProblem(message: "cannot write \(path): \(reason)")
+    }
+}
