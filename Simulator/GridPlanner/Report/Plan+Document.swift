@@ -6,7 +6,7 @@ extension Plan {
     /// The plan for programs; ratios and shares are fractions of 1.
     package func document(_ source: Source) -> DocumentValue {
         Self.map([
-            "format": .number(1),
+            "format": .number(1), "answer": .text(PlanTables(plan: self, source: source).recommendation),
             "trace": Self.map([
                 "name": .text(source.name), "format": .text(source.format),
                 "requests": .number(traffic.requestCount),

@@ -5,10 +5,12 @@ extension Plan {
     /// The plan on one screen.
     package func screen(_ source: Source) -> String {
         let tables = PlanTables(plan: self, source: source)
-        var lines = tables.facts.flatMap { Self.labelled($0.label, $0.text) }
+        let facts = tables.facts.map { Self.labelled($0.label, $0.text) }
+        var lines = facts[0]
         if sizing?.shape != nil {
             lines += configuration.map { String(repeating: " ", count: Self.labelWidth + 2) + $0 }
         }
+        lines += facts.dropFirst().joined()
         var left = Self.aligned(tables.curve)
         for (index, point) in curve.enumerated() {
             left[index + 1] += point.memoryLimitInBytes == shape.memoryLimitInBytes ? " <" : ""

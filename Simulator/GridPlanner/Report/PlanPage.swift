@@ -25,7 +25,7 @@ package struct PlanPage {
             <title>Plan for \(Self.escaped(tables.name))</title>
             <style>\(String(decoding: PackageResources.plan_css, as: UTF8.self))</style></head><body>
             <h1>GridCache plan</h1><dl>\(facts.joined())</dl>
-            <h2>Assumptions</h2><ul>\(plan.assumptions(tables.source).map { "<li>\(Self.escaped($0))</li>" }.joined())</ul>
+            <h2>Configuration of each node</h2><pre>\(plan.configuration.joined(separator: "\n"))</pre>
             <h2>Hit ratio against memory</h2>\(curveChart.svg)\(Self.table(tables.curve))
             <h2>Load on the origin</h2>
             <p>Reads that miss or fail. Each incident begins when the warm-up ends. All charts have the same axes.</p>
@@ -33,7 +33,7 @@ package struct PlanPage {
             \(Self.table(tables.origin))<dl>\(definitions.joined())</dl>
             <h2>Hot keys and skew</h2><div class="beside">\(Self.table(tables.hotKeys(count: 10, characterCount: 120)))
             \(Self.table([["node", "requests as primary"]] + shares))</div>
-            <h2>Configuration of each node</h2><pre>\(plan.configuration.joined(separator: "\n"))</pre>
+            <h2>Assumptions</h2><ul>\(plan.assumptions(tables.source).map { "<li>\(Self.escaped($0))</li>" }.joined())</ul>
             </body></html>
 
             """

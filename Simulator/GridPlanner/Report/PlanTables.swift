@@ -12,6 +12,7 @@ struct PlanTables {
         let (traffic, shape) = (plan.traffic, plan.shape)
         let readShare = Figure.percentage(Double(traffic.readCount) / Double(traffic.requestCount))
         return [
+            ("answer", recommendation),
             ("trace", "\(name) (\(source.format))"),
             (
                 "traffic",
@@ -30,7 +31,7 @@ struct PlanTables {
                 "\(text(ofHitRatio: plan.steady.hitRatio.steady)) after a warm-up of \(Figure.time(milliseconds: plan.warmUpMilliseconds)); "
                     + "\(text(ofHitRatio: plan.steady.hitRatio.overall)) including it"
             ),
-        ] + (zones.map { [("zones", $0)] } ?? []) + (verdict.map { [("target", $0)] } ?? [])
+        ] + (zones.map { [("zones", $0)] } ?? [])
     }
 
     private var zones: String? {
@@ -44,10 +45,21 @@ struct PlanTables {
 
     private func text(ofHitRatio ratio: Double) -> String { plan.known(ratio).map(Figure.percentage) ?? "-" }
 
-    private var verdict: String? {
-        guard let sizing = plan.sizing else { return nil }
+    /// What to run, or why nothing will do.
+    var recommendation: String {
+        let nodes =
+            "\(Figure.count(plan.shape.nodeCount, "node")) of \(Figure.bytes(plan.shape.memoryLimitInBytes))"
+        guard let sizing = plan.sizing else {
+            guard let ratio = plan.known(plan.steady.hitRatio.steady) else {
+                return "the trace has no read to size a cluster for"
+            }
+            return
+                "the hit ratio with \(nodes) is \(Figure.percentage(ratio)); add --hit-ratio 95%, or another target, to get a size"
+        }
         let target = Figure.percentage(sizing.target)
-        guard sizing.shape == nil else { return "this is the smallest cluster that reaches \(target)" }
+        guard sizing.shape == nil else {
+            return "run \(nodes): this is the smallest cluster that reaches \(target)"
+        }
         guard sizing.bestHitRatio < sizing.target else {
             return
                 "\(Figure.count(ClusterShape.nodeCounts.upperBound)) nodes of this size do not reach \(target); raise --memory"
