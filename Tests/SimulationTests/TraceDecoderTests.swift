@@ -118,7 +118,15 @@ struct TraceDecoderTests {
                 "key,op\na,\u{1B}[2J\n",
                 "t:2:1: column 'op': expected get, set, delete or another command of Redis or memcached on a key, found '\\x1b[2J'"
             ),
-            ("time,key\n1.8E+09,a\n", "t:2:1: column 'time': expected a number such as 1.5"),
+            ("time,key\n1.8E+99,a\n", "t:2:1: column 'time': expected a number such as 1.5"),
+            (
+                "time,key\n3/4/2026 23:59,a\n3/5/2026 0:01,a\n",
+                "t:3:1: the dates may have the day or the month first"
+            ),
+            (
+                "time,key\n13/4/2026 1:00,a\n4/14/2026 1:00,a\n",
+                "t:3:1: '4/14/2026' is no date, or does not have the order"
+            ),
             ("OK\n1.0 [0 x] \"GET\" \"a\n", "t:2:17: the quotation mark is not closed"),
             (
                 "1,a,100\n2,b,200\n",
@@ -186,5 +194,39 @@ struct TraceDecoderTests {
                 "Requests out of time order, taken in the order of the file: 1, from line 2 on.",
                 "Commands that are not replayed: FLUSHALL 1.",
             ])
+    }
+
+    @Test("Numbers may have exponents")
+    func exponents() throws {
+        #expect(
+            try read("time,key,size,ttl,op_count\n1e0,a,1.00000E+03,6E1,1E0\n1.5E+00,a,\"2,5e3\",,\n") == [
+                "0 read a 1000 60", "500 read a 2500 -",
+            ])
+    }
+
+    @Test(
+        "Dates with slashes are read where their order is evident or does not matter",
+        arguments: [
+            (["3/4/2026 10:00:00", "3/4/2026 10:00:02.5"], [0, 2_500]),
+            (["3/4/26 11:59 PM", "3/5/26 12:01 AM", "3/13/26 12:01 AM"], [0, 120_000, 691_320_000]),
+            (["12/4/2026 23:59", "13/4/2026 0:00"], [0, 60_000]),
+            (["31/3/2026 23:59", "1/4/2026 0:00"], [0, 60_000]),
+            (["03.04.2026 23:59", "04.04.2026 00:00"], [0, 60_000]),
+        ])
+    func localDates(times: [String], milliseconds: [Int]) throws {
+        let text = "time,key\n" + times.map { "\($0),a\n" }.joined()
+
+        #expect(try read(text) == milliseconds.map { "\($0) read a - -" })
+    }
+
+    @Test("The order of a date can be given", arguments: [(DateOrder.monthFirst, 1), (.dayFirst, 30)])
+    func dateOrder(order: DateOrder, dayCount: Int) throws {
+        var (decoder, times) = (TraceDecoder(fileName: "t", dateOrder: order), [Int64]())
+
+        try decoder.read(Array("time,key\n3/4/2026 1:00,a\n3/5/2026 1:00,a\n".utf8), isLast: true) {
+            times.append($0.nanoseconds ?? 0)
+        }
+
+        #expect(times[1] - times[0] == Int64(dayCount) * 86_400_000_000_000)
     }
 }

@@ -17,6 +17,10 @@ struct PlanCommand {
                 "--columns", "PAIRS",
                 "What the columns of a CSV file are, if their headings do not tell: such as key=lbn,time_ms=ts,size=len."
             ),
+            CommandOption(
+                "--date-order", "ORDER",
+                "dmy or mdy, for dates such as 3/4/2026 (default: as the dates show).",
+                completedBy: .words(DateOrder.allCases.map(\.rawValue))),
             CommandOption("--json", "", "Print JSON instead of the summary."),
             CommandOption(
                 "--html", "FILE", "Also write the plan as one HTML page with curves.", completedBy: .file),
@@ -26,6 +30,7 @@ struct PlanCommand {
     private let wanted: PlanArguments
     private let format: TraceFormat?
     private let columns: ColumnNames
+    private let dateOrder: DateOrder?
     private let requestsPerSecond: Int
     private let wantsJSON: Bool
     private let pagePath: String?
@@ -42,6 +47,7 @@ struct PlanCommand {
             throw .misuse("--columns needs the format csv")
         }
         self.columns = columns
+        dateOrder = try arguments.value("--date-order", .word)
         requestsPerSecond = try arguments.number("--rate", in: 1...1_000_000_000) ?? 10_000
         (wantsJSON, pagePath) = (arguments.contains("--json"), arguments["--html"])
         guard pagePath != path else { throw .misuse("--html would overwrite the trace; name another file") }
@@ -70,7 +76,8 @@ struct PlanCommand {
         } catch {
             throw CommandProblem(message: "the file \(path) \(error)")
         }
-        var decoder = TraceDecoder(fileName: file.name, format: format, columns: columns)
+        var decoder = TraceDecoder(
+            fileName: file.name, format: format, columns: columns, dateOrder: dateOrder)
         var sampler = TrafficSampler(for: wanted.shape.settings, requestsPerSecond: requestsPerSecond)
         var isLast = false
         while !isLast {

@@ -17,6 +17,8 @@ package struct TraceDecoder {
     private let fileName: String
     private let wantedFormat: TraceFormat?
     private let columnNames: ColumnNames
+    private let dateOrder: DateOrder?
+    private var firstAmbiguousLine: Int?
     private var splitter = LineSplitter()
     private var firstLines: [(bytes: ArraySlice<UInt8>, number: Int)] = []
     private var layout: TraceLayout?
@@ -30,8 +32,11 @@ package struct TraceDecoder {
     package private(set) var samplePartsPerMillion = 1_000_000
 
     /// Without `format`, the content decides.
-    package init(fileName: String, format: TraceFormat? = nil, columns: ColumnNames = ColumnNames()) {
-        (self.fileName, columnNames) = (fileName, columns)
+    package init(
+        fileName: String, format: TraceFormat? = nil, columns: ColumnNames = ColumnNames(),
+        dateOrder: DateOrder? = nil
+    ) {
+        (self.fileName, columnNames, self.dateOrder) = (fileName, columns, dateOrder)
         wantedFormat = format
     }
 
@@ -62,6 +67,11 @@ package struct TraceDecoder {
         }
         guard isLast else { return }
         if layout == nil, !firstLines.isEmpty { try recognise(into: receive) }
+        if hasAmbiguousDates, let firstAmbiguousLine {
+            throw problem(
+                LineProblem("the dates may have the day or the month first; \(LocalDates.remedy)"),
+                line: firstAmbiguousLine)
+        }
         if let firstEarlyLine, 3 * earlyCount > 2 * requestCount {
             throw problem(
                 LineProblem("most requests are out of time order; sort the trace, oldest first"),
@@ -75,6 +85,10 @@ package struct TraceDecoder {
         if case .table(let reader, _) = layout {
             if reader.mayHaveSerialDates {
                 notes.append("The times may be a spreadsheet's dates; if so, name their column 'time_days'.")
+            }
+            if reader.hasRoundedTimes {
+                notes.append(
+                    "Times with an exponent may have lost digits; export that column as whole numbers.")
             }
             if !reader.columns.ignored.isEmpty {
                 notes.append(
@@ -116,6 +130,10 @@ package struct TraceDecoder {
         return notes
     }
 
+    private var hasAmbiguousDates: Bool {
+        if case .table(let reader, _) = layout { reader.dates.isAmbiguous } else { false }
+    }
+
     private func problem(_ problem: LineProblem, line: Int) -> DocumentProblem {
         DocumentProblem(
             file: fileName, position: DocumentPosition(line: line, column: problem.column), path: "",
@@ -130,7 +148,8 @@ package struct TraceDecoder {
             throw problem(error, line: lines[0].number)
         }
         var skippedCount = 0
-        if case .table(_, let index) = layout {
+        if case .table(let reader, let index) = layout {
+            reader.dates = LocalDates(order: dateOrder)
             skippedCount = index + 1
             for line in lines[..<index] where line.bytes.first == UInt8(ascii: "#") {
                 readComment(line.bytes)
@@ -167,6 +186,7 @@ package struct TraceDecoder {
         do throws(LineProblem) {
             try readRequests(in: line, content, into: receive)
             if earlyCount > 0, firstEarlyLine == nil { firstEarlyLine = number }
+            if firstAmbiguousLine == nil, hasAmbiguousDates { firstAmbiguousLine = number }
         } catch {
             guard splitter.isUnterminated, number == splitter.lineNumber, requestCount > 0, format != .gridsim
             else {

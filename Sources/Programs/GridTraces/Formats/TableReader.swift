@@ -23,6 +23,9 @@ final class TableReader {
     private(set) var timeUnit: Int64?
     /// How many sizes and TTLs were words such as `n/a`, and how many rows were totals.
     private(set) var (placeholderCount, totalCount) = (0, 0)
+    var dates = LocalDates()
+    /// Whether a time had an exponent, to which spreadsheets round long numbers.
+    private(set) var hasRoundedTimes = false
     /// The whole parts of the first and the latest time, if those are numbers.
     private var wholeTimes: (first: Int64, latest: Int64)?
 
@@ -154,11 +157,12 @@ final class TableReader {
             ]
             let unit = timeUnit ?? magnitudes.first { number.whole >= $0.least }?.unit ?? 1_000_000_000
             (timeUnit, wholeTimes) = (unit, (wholeTimes?.first ?? number.whole, number.whole))
+            if number.hasExponent, number.whole >= 100_000_000 { hasRoundedTimes = true }
             if let nanoseconds = number.times(unit) { return nanoseconds }
         }
-        guard
-            let nanoseconds = CalendarText(word)?.nanoseconds
-                ?? duration(word).map({ Int64($0.attoseconds / 1_000_000_000) })
+        if let nanoseconds = CalendarText(word)?.nanoseconds { return nanoseconds }
+        if let nanoseconds = try dates.nanoseconds(of: word) { return nanoseconds }
+        guard let nanoseconds = duration(word).map({ Int64($0.attoseconds / 1_000_000_000) })
         else {
             throw problem(.time, expected: "a number such as 1.5, or a time such as 2026-01-31T12:00:00Z")
         }
@@ -206,7 +210,8 @@ final class TableReader {
 
     private func number(_ role: TableColumns.Role, upTo maximum: Int) throws(LineProblem) -> Int? {
         guard let word = optionalField(role) else { return nil }
-        guard let number = word.wholeNumber, number <= maximum else {
+        let scaled = DecimalText(word).flatMap { $0.hasExponent && $0.billionths == 0 ? Int($0.whole) : nil }
+        guard let number = word.wholeNumber ?? scaled, number <= maximum else {
             throw problem(role, expected: "an integer from 0 to \(maximum)")
         }
         return number

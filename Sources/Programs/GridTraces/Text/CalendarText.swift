@@ -36,7 +36,7 @@ struct CalendarText {
     }
 
     /// Days since 1970, with years that begin in March so that leap days come last.
-    private static func dayCount(year: Int, month: Int, day: Int) -> Int {
+    static func dayCount(year: Int, month: Int, day: Int) -> Int {
         let (year, month) = month > 2 ? (year, month - 3) : (year - 1, month + 9)
         return year * 365 + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day - 719_469
     }
