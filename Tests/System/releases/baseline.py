@@ -18,6 +18,11 @@ def add_option(parser: argparse.ArgumentParser) -> None:
     )
 
 
+def version(binaries: Path) -> str:
+    command = [str(binaries / "gridcached"), "--version"]
+    return subprocess.run(command, capture_output=True, text=True, check=True).stdout.split()[-1]
+
+
 def build(commit: str) -> Path:
     """Builds a release below .build, unless that was done before; returns the folder of its binaries."""
     sources = REPOSITORY / ".build" / f"baseline-{commit}"

@@ -1,7 +1,8 @@
 """Upgrades a loaded cluster of each release to the current build, node by node and under load.
 
 Values, expiries and deletions must stay, flushes included; no link may be closed as damaged; and once all
-nodes are upgraded, changes through different nodes must be ordered.
+nodes are upgraded, changes through different nodes must be ordered. The cluster is then rolled back in the
+same way, except to 0.1.0, whose writes time out while a newer member leaves.
 """
 
 import argparse
@@ -118,6 +119,10 @@ def upgrade_from(old_binaries: Path, options: argparse.Namespace) -> list[str]:
         upgrade.verify("all nodes upgraded, flushed")
         upgrade.delete_after_set()
         upgrade.verify("DEL after SET through another node")
+
+        for node in list(cluster.nodes) if baseline.version(old_binaries) != "0.1.0" else []:
+            upgrade.replace(node, old_binaries)
+            upgrade.verify(f"{node.name} rolled back")
 
         lines = [line for node in cluster.started for line in node.log.splitlines()]
     damaged = [line for line in lines if " link.damaged " in line]
