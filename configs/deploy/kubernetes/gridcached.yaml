@@ -1,35 +1,91 @@
-# A three-node cluster. It needs an image built from ../container/Containerfile, and a secret:
+# A three-node cluster, rendered from ../helm by `.ci/full/89-deployment --update`. It needs Kubernetes 1.31 or later, an
+# image built from ../container/Containerfile, and a secret. Only its network policy protects the Redis and HTTP ports.
 #
 #     kubectl create secret generic gridcached --from-literal=secret="$(openssl rand -hex 32)"
 #     kubectl apply --filename gridcached.yaml
 
+---
+# Opens the Redis ports to pods labelled gridcache-client, and the HTTP port, which can stop a node, to one namespace.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: gridcached
+  labels:
+    app: "gridcached"
+    app.kubernetes.io/name: gridcache
+    app.kubernetes.io/instance: "gridcached"
+spec:
+  podSelector:
+    matchLabels: {app: "gridcached"}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {app: "gridcached"}
+      ports: [{port: members}, {port: 7946, protocol: UDP}]
+    - from:
+        - podSelector:
+            matchLabels: {gridcache-client: "true"}
+      ports: [{port: redis}]
+    - from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: "monitoring"}
+      ports: [{port: http}]
+---
+# Allow one voluntary disruption at a time, so that replicas can be restored in between.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: gridcached
+  labels:
+    app: "gridcached"
+    app.kubernetes.io/name: gridcache
+    app.kubernetes.io/instance: "gridcached"
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: "gridcached"}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: gridcached
+  labels:
+    app: "gridcached"
+    app.kubernetes.io/name: gridcache
+    app.kubernetes.io/instance: "gridcached"
+automountServiceAccountToken: false
+---
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: gridcached
+  labels:
+    app: "gridcached"
+    app.kubernetes.io/name: gridcache
+    app.kubernetes.io/instance: "gridcached"
 data:
   gridcached.yaml: |
     cluster_name: kubernetes
-    replica_count: 3
-    # A majority of the replicas: a pod that cannot join stays unready, which stops a rollout. Use 1 for a single pod.
-    min_initial_members: 2
-    max_leave_time: 8m
-    # The network policy below restricts clients; members authenticate with the shared secret.
+    http:
+      bind_addr: 0.0.0.0:7980
+      drain_delay: 5s
+      host_names:
+      - .gridcached-members
     insecure: true
+    io_threads: 2
+    log:
+      format: json
+    max_leave_time: 5m
+    min_initial_members: 2
     network:
       bind_addr: 0.0.0.0:7946
       secret_file: /etc/gridcached-secret/secret
-    storage:
-      max_memory_mb: 1024
-    log:
-      format: json
+    replica_count: 3
     resp:
       bind_addr: 0.0.0.0:6379
-    http:
-      bind_addr: 0.0.0.0:7980
-      # Also accept host names such as gridcached-0.gridcached-members.
-      host_names: [.gridcached-members]
-      drain_delay: 5s
+    storage:
+      max_memory_mb: 1024
 ---
 # Gives each node a DNS name and serves as the seed for all of them. Nodes must find each other before they
 # are ready, so addresses that are not ready are published too.
@@ -37,29 +93,43 @@ apiVersion: v1
 kind: Service
 metadata:
   name: gridcached-members
-  labels: {app: gridcached}
+  labels:
+    app: "gridcached"
+    app.kubernetes.io/name: gridcache
+    app.kubernetes.io/instance: "gridcached"
+    app.kubernetes.io/component: members
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {app: gridcached}
+  selector: {app: "gridcached"}
   ports:
-    - {name: members, port: 7946}
+    - {name: members, port: 7946, appProtocol: tcp}
     - {name: http, port: 7980}
+    - {name: redis, port: 6379, appProtocol: tcp}
 ---
-# For applications: routes to any ready node.
+# For applications: routes to a ready node, in their own zone if it has one.
 apiVersion: v1
 kind: Service
 metadata:
   name: gridcached
+  labels:
+    app: "gridcached"
+    app.kubernetes.io/name: gridcache
+    app.kubernetes.io/instance: "gridcached"
 spec:
-  selector: {app: gridcached}
+  trafficDistribution: PreferClose
+  selector: {app: "gridcached"}
   ports:
-    - {name: redis, port: 6379}
+    - {name: redis, port: 6379, appProtocol: tcp}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: gridcached
+  labels:
+    app: "gridcached"
+    app.kubernetes.io/name: gridcache
+    app.kubernetes.io/instance: "gridcached"
 spec:
   serviceName: gridcached-members
   replicas: 3
@@ -69,16 +139,28 @@ spec:
   # Gives the other nodes time to resync before the next pod is replaced.
   minReadySeconds: 15
   selector:
-    matchLabels: {app: gridcached}
+    matchLabels: {app: "gridcached"}
   template:
     metadata:
-      labels: {app: gridcached}
+      labels:
+        app: gridcached
+        app.kubernetes.io/instance: gridcached
+        app.kubernetes.io/name: gridcache
       annotations:
-        prometheus.io/scrape: "true"
+        checksum/settings: b6ed8c8fbda0e7ad96422638ac9f2f84dbe80a32a399d6296328cee6395fc87b
+        config.linkerd.io/opaque-ports: 6379,26379
+        config.linkerd.io/skip-inbound-ports: "7946"
+        config.linkerd.io/skip-outbound-ports: "7946"
         prometheus.io/port: "7980"
+        prometheus.io/scrape: "true"
+        traffic.sidecar.istio.io/excludeInboundPorts: "7946"
+        traffic.sidecar.istio.io/excludeOutboundPorts: "7946"
     spec:
-      # The drain delay, snapshot.shutdown_timeout (one minute by default), max_leave_time, and a margin.
-      terminationGracePeriodSeconds: 600
+      # The drain delay, the final snapshot, max_leave_time, and a margin.
+      terminationGracePeriodSeconds: 437
+      serviceAccountName: gridcached
+      # The variables of a service named gridcache would look like settings.
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -86,23 +168,31 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints:
         - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: "gridcached"}
+        - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {app: gridcached}
+            matchLabels: {app: "gridcached"}
       containers:
         - name: gridcached
-          image: gridcached:latest
+          image: "gridcached:latest"
           imagePullPolicy: IfNotPresent
           args: ["--config", "/etc/gridcached/gridcached.yaml"]
           env:
             - name: GRIDCACHE_LOCAL_NODE_ID
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            # Kubernetes 1.35 and later copy this label from the pod's node; before that the zone is empty.
+            - name: GRIDCACHE_ZONE
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
-            # Not the pod's DNS name, whose old address stays cached after a restart. For IPv6, write "[$(POD_IP)]:7946".
+            # Not the pod's DNS name, whose old address stays cached after a restart.
             - name: GRIDCACHE_LOCAL_ADDRESS
               value: $(POD_IP):7946
             - name: GRIDCACHE_SEED_ADDRS
@@ -122,9 +212,10 @@ spec:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 2
             failureThreshold: 1
+          # A third more than the cache, and room for the program and for the largest values in transit.
           resources:
-            requests: {cpu: 500m, memory: 1536Mi}
-            limits: {memory: 1536Mi}
+            requests: {cpu: "0.5", memory: 1621Mi}
+            limits: {memory: 1621Mi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -136,38 +227,4 @@ spec:
         - name: configuration
           configMap: {name: gridcached}
         - name: secret
-          secret: {secretName: gridcached, defaultMode: 0440}
----
-# Allow one voluntary disruption at a time, so that replicas can be restored in between.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: gridcached
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app: gridcached}
----
-# Redis and HTTP clients are not authenticated, so access is restricted: the Redis port to pods labelled
-# gridcache-client, and the HTTP port, which can stop a node, to the monitoring namespace.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: gridcached
-spec:
-  podSelector:
-    matchLabels: {app: gridcached}
-  policyTypes: [Ingress]
-  ingress:
-    - from:
-        - podSelector:
-            matchLabels: {app: gridcached}
-      ports: [{port: members}]
-    - from:
-        - podSelector:
-            matchLabels: {gridcache-client: "true"}
-      ports: [{port: redis}]
-    - from:
-        - namespaceSelector:
-            matchLabels: {kubernetes.io/metadata.name: monitoring}
-      ports: [{port: http}]
+          secret: {secretName: "gridcached", defaultMode: 0440}

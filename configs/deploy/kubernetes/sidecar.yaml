@@ -56,11 +56,23 @@ spec:
   template:
     metadata:
       labels: {app: app}
+      # The node starts before the proxy of a service mesh, and encrypts its traffic itself.
+      annotations:
+        traffic.sidecar.istio.io/excludeInboundPorts: "7946"
+        traffic.sidecar.istio.io/excludeOutboundPorts: "7946"
+        config.linkerd.io/skip-inbound-ports: "7946"
+        config.linkerd.io/skip-outbound-ports: "7946"
     spec:
       # The app's own shutdown, then snapshot.shutdown_timeout (one minute by default), max_leave_time and a margin.
       terminationGracePeriodSeconds: 210
       securityContext:
         fsGroup: 10001
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: app}
       initContainers:
         - name: gridcached
           image: gridcached:latest
@@ -71,11 +83,14 @@ spec:
           env:
             - name: GRIDCACHE_LOCAL_NODE_ID
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            # Kubernetes 1.35 and later copy this label from the pod's node; before that the zone is empty.
+            - name: GRIDCACHE_ZONE
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
-            # For IPv6, write "[$(POD_IP)]:7946".
+            # For IPv6, write "[$(POD_IP)]:7946", and "[::]" for 0.0.0.0 in the settings above.
             - name: GRIDCACHE_LOCAL_ADDRESS
               value: $(POD_IP):7946
             - name: GRIDCACHE_SEED_ADDRS

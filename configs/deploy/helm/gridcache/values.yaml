@@ -1,0 +1,71 @@
+# Build the image from configs/deploy/container/Containerfile.
+image:
+  repository: gridcached
+  tag: latest
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The number of nodes.
+replicas: 3
+# The memory limit of each node's cache, in Mi or Gi. The container's memory and the time for a stop follow from it.
+memory: 1Gi
+# The CPU request of each node, in cores. The number of I/O threads follows from it.
+cpu: 1
+# Copies of each key. Neither this nor the cluster's name (default: the release's) can change while the cluster runs.
+replicaCount: 3
+clusterName: ""
+
+# Set this if the pods' first address is IPv6.
+ipv6: false
+
+auth:
+  # Clients need a password, and operators a token. Without them, networkPolicy must be enabled.
+  enabled: true
+  # A Secret with the keys secret, users.acl and token; the first is enough if enabled is false. Without it, the chart
+  # generates one and keeps it across upgrades. Tools that use 'helm template', such as Argo CD, need an existing one.
+  existingSecret: ""
+
+# How clients find another node; see "Connecting clients" in the manual. Both can be enabled.
+sentinel:
+  enabled: false
+  names: [mymaster]
+clusterMode:
+  enabled: false
+
+tls:
+  # A Secret of type kubernetes.io/tls; with it, clients must use TLS. The certificate has to name the service, and for
+  # Sentinel and cluster clients also *.RELEASE-members.NAMESPACE.svc. Restart the pods when it is renewed.
+  existingSecret: ""
+  # Clients must present a certificate that the Secret's ca.crt verifies.
+  verifyClients: false
+
+# For warm starts; set one of the two.
+snapshots:
+  # Such as s3://bucket/prefix. Give the pods credentials with serviceAccount.annotations or envFrom.
+  url: ""
+  # A PersistentVolumeClaim that all pods can write to.
+  existingClaim: ""
+
+# A ServiceMonitor and the alerts, for the Prometheus Operator.
+monitoring:
+  enabled: false
+  # The labels by which your Prometheus selects them.
+  labels: {}
+
+# Admits only pods labelled gridcache-client: "true" to the Redis ports, and only one namespace to the HTTP port.
+networkPolicy:
+  enabled: false
+  monitoringNamespace: monitoring
+
+# Further settings of gridcached, nested as in its file. They override what the chart derives.
+settings: {}
+
+serviceAccount:
+  annotations: {}
+envFrom: []
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ""
