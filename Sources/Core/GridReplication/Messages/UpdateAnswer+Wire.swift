@@ -33,6 +33,8 @@ extension WireWriter {
         case .updated(let result):
             write(result.isApplied ? AnswerTag.applied : AnswerTag.skipped)
             if let version = result.version { write(version) }
+            // Neither a previous entry nor the outcome of an edit.
+            if result.isBare { return write(UInt8(0), UInt8(0)) }
             if let previous = result.previous {
                 write(UInt8(previous.label == nil ? 1 : 2))
                 write(previous)

@@ -248,6 +248,11 @@ package struct UpdateResult: Hashable, Sendable {
     /// What came of an edit, when the update is one and its condition held.
     package var edit: ValueEdit.Outcome?
 
+    /// Whether it tells no more than the version, as that of a plain write does.
+    var isBare: Bool {
+        @inline(__always) get { if case nil = boxed, case nil = edit { true } else { false } }
+    }
+
     /// What came of an operation on a collection, or that the key holds one where a string was expected.
     package var collection: CollectionResult? {
         if case .collection(let result) = edit { result } else { nil }
@@ -270,7 +275,8 @@ extension CacheAnswer {
     package var valueByteCount: Int {
         switch self {
         case .found(let entry): entry.value.count
-        case .updated(let result): result.previous?.value.count ?? result.collection?.items.count ?? 0
+        case .updated(let result):
+            result.isBare ? 0 : result.previous?.value.count ?? result.collection?.items.count ?? 0
         case .decided(let answers): answers?.reduce(0) { $0 + $1.valueByteCount } ?? 0
         case .missing, .failed: 0
         }

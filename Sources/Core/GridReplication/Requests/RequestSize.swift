@@ -12,12 +12,14 @@ package struct RequestSize: Hashable, Sendable {
 
     /// The caller would not begin the request again, so it must not be postponed.
     package static var ignored: RequestSize { RequestSize(rawValue: 0) }
+    @inlinable
     package static var unknown: RequestSize { RequestSize(rawValue: 1) }
 
     /// The size of a request that was postponed; that happens only once.
     package init(byteCount: Int) { rawValue = UInt32(clamping: max(byteCount, 2)) }
 
-    private init(rawValue: UInt32) { self.rawValue = rawValue }
+    @inlinable
+    init(rawValue: UInt32) { self.rawValue = rawValue }
 
     @inlinable
     package var isUnknown: Bool { rawValue == 1 }
