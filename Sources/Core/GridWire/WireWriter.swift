@@ -39,6 +39,10 @@ package struct WireWriter: Sendable {
         writeBigEndian(UInt16(first) << 8 | UInt16(second))
     }
 
+    package mutating func write(_ first: UInt8, _ second: UInt8, _ third: UInt8) {
+        writeBigEndian(UInt32(first) << 24 | UInt32(second) << 16 | UInt32(third) << 8, byteCount: 3)
+    }
+
     package mutating func write(_ first: UInt64, _ second: UInt64) {
         writeBigEndian(UInt128(first) << 64 | UInt128(second))
     }

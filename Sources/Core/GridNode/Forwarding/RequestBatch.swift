@@ -125,8 +125,7 @@ struct RequestBatch: Sendable {
             case .ordered: task = .orderedRead
             }
             if ticket != 0 { capabilities.insert(.copyLeases) }
-            fields.write(task.rawValue)
-            fields.write(part)
+            fields.write(part, behind: task.rawValue)
         case .update(let rule, _):
             task = wantsCopy ? .updateAndCopy : .update
             fields.write(task.rawValue)
@@ -173,9 +172,9 @@ struct RequestBatch: Sendable {
 
 extension WireWriter {
     @inline(__always)
-    mutating func write(_ part: ValuePart) {
+    mutating func write(_ part: ValuePart, behind tag: UInt8? = nil) {
         let isWhole = part.isWhole
-        write(UInt8(isWhole ? 0 : 1))
+        if let tag { write(tag, isWhole ? 0 : 1) } else { write(UInt8(isWhole ? 0 : 1)) }
         if !isWhole { write(UInt64(bitPattern: part.start), UInt64(bitPattern: part.end)) }
     }
 

@@ -3,6 +3,22 @@ private import GridDeterminism
 private import GridStore
 package import GridWire
 
+extension UpdateRule {
+    fileprivate var actionTag: UInt8 {
+        switch action {
+        case .keep: 0
+        case .delete: 1
+        case .store: 2
+        case .add: 3
+        case .append: 4
+        case .overwrite: 5
+        case .addDecimal: 6
+        case .editBits: 7
+        case .operate(let isRead): isRead ? 41 : 40
+        }
+    }
+}
+
 extension WireWriter {
     package mutating func write(_ update: EntryUpdate) {
         let operand = update.operand
@@ -15,31 +31,22 @@ extension WireWriter {
         write(rule.condition)
         let flags = rule.labelling.rawValue << 1 | (rule.reportsPrevious ? 1 : 0)
         switch rule.expiry {
-        case .never: write(flags, 0)
-        case .keep: write(flags, 1)
+        case .never: write(flags, 0, rule.actionTag)
+        case .keep: write(flags, 1, rule.actionTag)
         case .at(let time):
             write(flags, 2)
             write(time.milliseconds)
+            write(rule.actionTag)
         case .keepOrBegin(let time):
             write(flags, 3)
             write(time.milliseconds)
+            write(rule.actionTag)
         }
         switch rule.action {
-        case .keep: write(UInt8(0))
-        case .delete: write(UInt8(1))
-        case .store: write(UInt8(2))
-        case .add(let difference):
-            write(UInt8(3))
-            write(UInt64(bitPattern: difference))
-        case .append: write(UInt8(4))
-        case .overwrite(let offset):
-            write(UInt8(5))
-            writeCount(offset)
-        case .addDecimal(let difference):
-            write(UInt8(6))
-            write(difference.number)
-        case .editBits: write(UInt8(7))
-        case .operate(let isRead): write(UInt8(isRead ? 41 : 40))
+        case .add(let difference): write(UInt64(bitPattern: difference))
+        case .overwrite(let offset): writeCount(offset)
+        case .addDecimal(let difference): write(difference.number)
+        case .keep, .delete, .store, .append, .editBits, .operate: break
         }
         if rule.hasOperand { writeCountedBytes(operand) }
     }
