@@ -122,7 +122,8 @@ enum NodeReport {
             let size = key["sample_size"].count
             table.append(
                 percent(key["share_per_thousand"].count, of: 1_000),
-                key["key"].text.quotedForMessage,
+                key["key"].text.quotedForMessage
+                    + (key["key_space"].count > 0 ? " in database \(key["key_space"].count)" : ""),
                 size > 0 ? "\(key["sampled_reads"].count) of \(size)" : "-")
         }
         return table.text()

@@ -48,12 +48,14 @@ def three_hosts(site: Site) -> None:
         client.log_in(password)
         client.write_keys()
         client.pipeline([("GET", KEYS[7])] * 5000)
+        client.expect(1, "HSET", "hash", "field", "value")
+        client.pipeline([("HGET", "hash", "field")] * 5000)
         client.expect(2, "WAIT", 2, 10_000)
     with closing(Client((machines[1].ip, 6379))) as client:
         client.log_in(password)
-        ranks = client.pipeline(("OBJECT", "FREQ", key) for key in KEYS[:10])
+        ranks = client.pipeline(("OBJECT", "FREQ", key) for key in [*KEYS[:10], "hash"])
         require(
-            [index for index, rank in enumerate(ranks) if rank] == [7],
+            [index for index, rank in enumerate(ranks) if rank] == [7, 10],
             f"another node ranks the keys {ranks!r}",
         )
         nodes[2].kill()

@@ -45,7 +45,10 @@ package struct CollectionEntries {
             let found = shard.location(of: key, fingerprint)
             if countsAsRead {
                 let outcome = ReadOutcome(reading: found?.entry, shard.table.shared.tags) { $0 <= now }
-                _ = shard.count(outcome, of: fingerprint)
+                let hitCount = shard.count(outcome, of: fingerprint)
+                if _slowPath(HotKeys.isNoted(hitCount)), outcome == .hit {
+                    store.reader.noteHotKey(key, fingerprint)
+                }
             }
             let location = shard.unexpired(found, of: key, fingerprint, at: now)
             let (entry, head) = (location?.entry, OperationHead(operand))

@@ -3,6 +3,7 @@ import GridDocument
 import GridIdentity
 import GridRuntime
 import GridSidecar
+import GridStore
 
 /// What `/v1/stats` tells: what the node holds and has done since it started.
 struct StatisticsReport {
@@ -10,7 +11,7 @@ struct StatisticsReport {
     static let hotKeyCount = 20
 
     let cache: GridCache.Statistics
-    let hotKeys: [GridCache.HotKey]
+    let hotKeys: [HotKey]
     let clients: ServerStatistics?
     let process: ProcessUsage
 
@@ -56,10 +57,16 @@ struct StatisticsReport {
     }
 
     /// Keys are bytes: `path` has all of them, `key` what is text.
-    private static func document(of hotKey: GridCache.HotKey) -> DocumentValue {
-        .map([
-            .init("key", .text(String(decoding: hotKey.key, as: UTF8.self))),
-            .init("path", .text("/v1/keys/" + PercentCoding.segment(hotKey.key))),
+    private static func document(of hotKey: HotKey) -> DocumentValue {
+        let name = hotKey.key
+        let (key, space) = (KeySpace.key(named: name), KeySpace(of: name.span))
+        let segment = PercentCoding.segment(key)
+        // HTTP serves the entries of database 0 only.
+        let path = space == .zero ? "/v1/keys/\(segment)" : "/v1/owners/\(segment)?key_space=\(space.number)"
+        return .map([
+            .init("key", .text(String(decoding: key, as: UTF8.self))),
+            .init("key_space", .number(space.number)),
+            .init("path", .text(path)),
             .init("share_per_thousand", .number(hotKey.sharePerThousand)),
             .init("sampled_reads", .number(hotKey.sampledCount)),
             .init("sample_size", .number(hotKey.sampleSize)),

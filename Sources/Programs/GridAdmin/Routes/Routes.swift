@@ -1,8 +1,10 @@
 import GridCache
 import GridDeterminism
 import GridDriver
+import GridNode
 import GridRuntime
 import GridSidecar
+import GridStore
 
 /// Finds the answer to each request.
 struct Routes: Sendable {
@@ -118,7 +120,7 @@ struct Routes: Sendable {
     private var statisticsReport: StatisticsReport {
         StatisticsReport(
             cache: node.cache.statistics,
-            hotKeys: node.cache.hottestKeys(limit: StatisticsReport.hotKeyCount),
+            hotKeys: node.cache.replica.store.hotKeys(limit: StatisticsReport.hotKeyCount),
             clients: node.clients?.statistics, process: .current)
     }
 }
