@@ -90,7 +90,9 @@ struct Diagnosis {
                 "versions", "On 0.3.0 or earlier",
                 asked.filter { $0["status"].text != "silent" && $0["can_take_over"].text.isEmpty },
                 "Finish the upgrade; little was checked for them.")
-        guard absent.isEmpty, let obstacle = load["sync"]["obstacles"].items.first else { return absent }
+        guard absent.isEmpty, load["sync"]["is_new"].text != "true",
+            let obstacle = load["sync"]["obstacles"].items.first
+        else { return absent }
         return [
             Finding(
                 check: "sync", problem: "Some keys may lack a replica: \(obstacle.text).",
@@ -202,8 +204,9 @@ struct Diagnosis {
                 skewed,
                 "Repair time synchronisation; writes are ordered by the clocks.")
             + Self.finding(
-                "certificates", "A certificate expires from \(expiry.timestamp) on", expiring,
-                "Renew it, and send SIGHUP.")
+                "certificates",
+                "A certificate with less than 14 days left (the first until \(expiry.timestamp))", expiring,
+                "Renew it, and send SIGHUP; the log event certificate.expiring names the port.")
             + Self.finding(
                 "snapshots", "Unable to save snapshots",
                 programs.filter { $0["is_snapshot_failing"].text == "true" },

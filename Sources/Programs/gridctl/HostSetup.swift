@@ -49,7 +49,12 @@ struct HostSetup {
     private static func host(_ text: Substring) throws(CommandProblem) -> Host {
         let name = text.prefix { $0 != "=" }
         let bare = name.hasPrefix("[") && name.hasSuffix("]") ? name.dropFirst().dropLast() : name
-        guard bare.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:".contains($0)) }),
+        let labels = bare.split(separator: ".", omittingEmptySubsequences: false)
+        let isMistyped =
+            labels.allSatisfy { Int($0) != nil }
+            && (labels.count != 4 || labels.contains { UInt8($0) == nil })
+        guard !isMistyped,
+            bare.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:".contains($0)) }),
             !bare.hasPrefix("."), !bare.hasPrefix("-"), bare.count(where: { $0 == ":" }) != 1,
             NodeAddress(host: String(bare), port: 7_946) != nil
         else {

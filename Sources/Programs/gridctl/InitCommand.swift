@@ -44,8 +44,12 @@ struct InitCommand {
             try write(setup.files(of: host), into: "\(directory)/hosts/\(host.name)")
         }
         let first = setup.hosts[0].name
+        let sizes = Set(Dictionary(grouping: setup.hosts, by: \.zone).values.map(\.count))
+        let warning =
+            sizes.count > 1
+            ? "warning: the zones have different numbers of hosts, so the smallest will evict first\n\n" : ""
         return CommandResult(
-            text: """
+            text: warning + """
                 Wrote a folder for each host into \(directory)/hosts. Copy it to that host, and run in it as root:
 
                   install --group gridcached --mode 0640 * \(HostSetup.folder)
@@ -66,12 +70,20 @@ struct InitCommand {
         let loader = ConfigurationLoader(
             arguments: ["--config", "gridcached.yaml"], environment: [], hostName: host.name,
             readFile: { _ in bytes }, parse: DocumentReader.read)
+        var problems: [ConfigurationProblem] = []
         do throws(ConfigurationProblems) {
-            _ = try loader.load()
+            if case .run(let configuration) = try loader.load(),
+                configuration.origin(of: "storage.max_memory_mb") == .standard
+            {
+                throw ConfigurationProblems(problems: [
+                    ConfigurationProblem(.standard, "--memory must not be 0; there is always a limit")
+                ])
+            }
         } catch {
-            let problem = error.problems[0]
-            throw .misuse("nothing was written: \(problem.path.map { "\($0): " } ?? "")\(problem.message)")
+            problems = error.problems
         }
+        guard let problem = problems.first else { return }
+        throw .misuse("nothing was written: \(problem.path.map { "\($0): " } ?? "")\(problem.message)")
     }
 
     private func makeFolder(_ path: String) throws(CommandProblem) {

@@ -59,7 +59,7 @@ struct CommandLineTests {
 
     @Test(
         "A foreign variable is a warning that does not show its value",
-        arguments: ["VERSION", "HOME", "MODE", "HOST", "PORT", "URL", "PASSWORD", "IMAGE_TAG", "LOG_DIR", ""])
+        arguments: ["VERSION", "HOME", "MODE", "HOST", "URL", "PASSWORD", "IMAGE_TAG", "LOG_DIR", ""])
     func foreignVariable(name: String) throws {
         let configuration = try ConfigurationSources(environment: ("GRIDCACHE_" + name, "${planted"))
             .configuration()

@@ -45,7 +45,12 @@ struct HabitTests {
     @Test(
         "The flags, settings and files of Redis get a pointer to their equivalents, and no password is repeated"
     )
-    func redis() {
+    func redis() throws {
+        #expect(
+            try ConfigurationSources(environment: ("GRIDCACHE_PORT", "planted")).configuration().warnings.map(
+                \.description) == [
+                    "GRIDCACHE_PORT: ignored: a setting of Redis; use resp.bind_addr, such as 0.0.0.0:6379"
+                ])
         #expect(
             ConfigurationSources("--port", "7000").problems == [
                 "--port: this is a flag of Redis; use --resp-bind-addr, such as 0.0.0.0:6379"

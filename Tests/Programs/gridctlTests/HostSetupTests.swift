@@ -31,6 +31,6 @@ struct HostSetupTests {
 
     @Test(
         "A list that is no cluster is refused",
-        arguments: [",", "a,A", "a=x,b", "a:7946", "../a", "a/b", "=x"])
+        arguments: [",", "a,A", "a=x,b", "a:7946", "../a", "a/b", "10.0.0.300", "=x"])
     func mistakes(hosts: String) { #expect(throws: CommandProblem.self) { try setup(hosts) } }
 }

@@ -18,7 +18,7 @@ Values: TypeAlias = dict[str, object]
 FILES = Path(__file__).resolve().parents[3] / "configs/deploy"
 CHART = FILES / "helm/gridcache"
 RELEASE = "cache"
-SMALLEST: Values = {"replicas": 1, "replicaCount": 1, "memory": "32Mi", "cpu": 0.1}
+SMALLEST: Values = {"replicas": 1, "replicaCount": 1, "memory": "32Mi", "cpu": "100m"}
 IN_BUCKET: Values = {"snapshots": {"url": "s3://bucket/cache"}, "auth": {"existingSecret": "own"}}
 FULLEST: Values = {
     "image": {"repository": "example/gridcached", "tag": "1", "pullSecrets": ["registry"]},
@@ -48,6 +48,7 @@ FULLEST: Values = {
 MISTAKES: list[tuple[Values, str]] = [
     ({"memory": "4GB"}, "memory"),
     ({"memory": "8Mi"}, "at least 32Mi"),
+    ({"settings": {"storage": {"max_memory_mb": 8192}}}, "set memory instead"),
     ({"replica": 5}, "replica"),
     ({"auth": {"enabled": False}}, "networkPolicy.enabled"),
     ({"tls": {"verifyClients": True}}, "tls.existingSecret"),

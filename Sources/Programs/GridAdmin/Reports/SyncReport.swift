@@ -9,19 +9,25 @@ struct SyncReport {
     var document: DocumentValue {
         .map([
             .init("is_complete", .boolean(obstacles.isEmpty)),
+            .init("is_new", .boolean(isNew)),
             .init("owned_slots", .number(custodies.reduce(0) { $0 + $1.ownedSlotCount })),
             .init("synced_slots", .number(custodies.reduce(0) { $0 + $1.settledSlotCount })),
             .init("obstacles", .list(obstacles.map(DocumentValue.text))),
         ])
     }
 
-    /// A sentence for each reason to think otherwise.
+    /// A sentence for each reason to think otherwise, silent members first.
     var obstacles: [String] {
-        let own = rows.compactMap(Self.obstacle)
+        guard !isNew else { return ["the cluster is new, and confirms its slots within about 10 s"] }
+        let own = (rows.filter { $0.answer == nil } + rows.filter { $0.answer != nil }).compactMap(
+            Self.obstacle)
         let isPlaced =
             Set(custodies.map(\.placement)).count == 1 && !custodies.contains(where: \.expectsChange)
         return own.isEmpty && !isPlaced ? ["the members do not agree on the placement yet"] : own
     }
+
+    /// Members that start together wait for a handoff that nobody has to make.
+    private var isNew: Bool { custodies.count == rows.count && !custodies.contains(where: \.wasSettled) }
 
     private var custodies: [Custody] { rows.compactMap { $0.load?.health?.custody } }
 

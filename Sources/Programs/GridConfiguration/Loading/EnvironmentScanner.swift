@@ -36,6 +36,9 @@ struct EnvironmentScanner {
             serviceLinks.append(name.clippedForMessage)
         } else if let meant = Self.variable(closeTo: name) {
             layer.problems.append(ConfigurationProblem(origin, "unknown variable; did you mean \(meant)?"))
+        } else if let directive = RedisDirective(named: name.dropFirst(Self.prefix.count)) {
+            layer.warnings.append(
+                ConfigurationProblem(origin, "ignored: a setting of Redis; use \(directive.equivalent)"))
         } else {
             layer.warnings.append(
                 ConfigurationProblem(origin, "ignored: not a setting; see gridcached --help"))

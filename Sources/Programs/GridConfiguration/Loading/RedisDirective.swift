@@ -17,7 +17,7 @@ struct RedisDirective {
         ("replicaof slaveof", "seed_addrs and replica_count"), ("masterauth", "network.secret_file"),
         ("sentinel", "resp.sentinel_addr and resp.sentinel_names"),
         ("save dir dbfilename appendonly", "snapshot.url and snapshot.interval"), ("loglevel", "log.level"),
-        ("protected-mode", "insecure"), ("proto-max-bulk-len", "storage.max_value_mb"),
+        ("proto-max-bulk-len", "storage.max_value_mb"),
         ("client-output-buffer-limit", "resp.max_backlog_mb"),
     ]
 

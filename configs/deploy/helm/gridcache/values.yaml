@@ -9,7 +9,7 @@ image:
 replicas: 3
 # The memory limit of each node's cache, in Mi or Gi. The container's memory and the time for a stop follow from it.
 memory: 1Gi
-# The CPU request of each node, in cores. The number of I/O threads follows from it.
+# The CPU request of each node, in cores or such as 500m. The number of I/O threads follows from it.
 cpu: 1
 # Copies of each key. Neither this nor the cluster's name (default: the release's) can change while the cluster runs.
 replicaCount: 3

@@ -1,5 +1,9 @@
 {{- define "gridcache.mebibytes" -}}
-{{- $size := mul (regexFind "^[0-9]+" .Values.memory) (ternary 1024 1 (hasSuffix "Gi" .Values.memory)) -}}
+{{- if not (regexMatch "^[0-9]{1,7}([.][0-9]+)?(Mi|Gi)$" .Values.memory) }}{{ fail "memory must be a size in Mi or Gi, such as 512Mi or 4Gi" }}{{ end -}}
+{{- if or (hasKey .Values.settings "storage.max_memory_mb") (dig "storage" "max_memory_mb" nil .Values.settings) -}}
+{{- fail "set memory instead of settings.storage.max_memory_mb, so that the container's limit follows" -}}
+{{- end -}}
+{{- $size := mulf (regexFind "^[0-9.]+" .Values.memory) (ternary 1024 1 (hasSuffix "Gi" .Values.memory)) | int -}}
 {{- if lt $size 32 }}{{ fail "memory must be at least 32Mi" }}{{ end -}}
 {{- $size -}}
 {{- end }}
@@ -20,7 +24,8 @@ cluster_name: {{ .Values.clusterName | default (include "gridcache.name" .) | qu
 replica_count: {{ .Values.replicaCount }}
 # A pod that cannot join stays unready, which stops a rollout.
 min_initial_members: {{ min 2 .Values.replicas }}
-io_threads: {{ max 2 (ceil .Values.cpu | int) }}
+{{- $cpu := toString .Values.cpu }}
+io_threads: {{ max 2 (divf (trimSuffix "m" $cpu) (ternary 1000 1 (hasSuffix "m" $cpu)) | ceil | int) }}
 max_leave_time: {{ include "gridcache.leaveMinutes" . }}m
 network:
   bind_addr: "{{ $any }}:7946"
