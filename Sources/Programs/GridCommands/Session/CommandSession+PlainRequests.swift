@@ -47,7 +47,7 @@ extension CommandSession {
         guard first.read(bytes, at: start), first.end &- start <= maximumByteCount,
             client.facilities.supervision.isIdle
         else { return start }
-        guard first.end == bytes.count else {
+        guard first.end == bytes.count, first.command == .get || client.hasRoomForReply else {
             return answerInGroups(bytes, from: start, by: replica, at: now)
         }
         return answerAlone(first, in: bytes, by: replica, at: now) ? first.end : start
@@ -103,8 +103,8 @@ extension CommandSession {
         by replica: Replica, at now: WallTime
     ) -> Int {
         var index = 0
-        // Neighbours with the same command are counted together.
-        while index < requests.count {
+        // Neighbours with the same command are counted together. Writes have short replies, so they ask for room together, too.
+        while index < requests.count, client.hasRoomForReply {
             let (first, command) = (index, requests[index].command)
             let start = tally.startOfPlainCall(of: table.place(of: command), at: now)
             // The index stays below the count of requests, and there is a fingerprint for each.
@@ -126,17 +126,16 @@ extension CommandSession {
         return index
     }
 
-    /// Returns `false`, having done nothing, when the request has to go the usual way or the client has to read first.
+    /// Returns `false`, having done nothing, when the request has to go the usual way or is a read without room for its reply.
     @inline(__always)
     private mutating func answer(
         _ request: PlainRequest, in bytes: Span<UInt8>, _ fingerprint: KeyFingerprint, by replica: Replica,
         at now: WallTime
     ) -> Bool {
-        guard client.reply.byteCount < client.outputHighWaterByteCount else { return false }
         // The request was read from these bytes, so its key lies within them.
         let key = unsafe bytes.extracting(unchecked: request.key)
         if request.command == .get {
-            guard case .one = client.configuration.readLevel else { return false }
+            guard client.hasRoomForReply, case .one = client.configuration.readLevel else { return false }
             let visit = replica.visitLocalValue(forKey: key, fingerprint, hasPassed: { $0 <= now }) {
                 client.reply.writeBulk($0)
             }
@@ -168,6 +167,11 @@ extension CommandSession {
         client.write(CommandError(failure, isUpdate: true))
         tally.countErrors(of: &client, isRejected: false)
     }
+}
+
+extension ClientState {
+    @inline(__always)
+    fileprivate var hasRoomForReply: Bool { reply.byteCount < outputHighWaterByteCount }
 }
 
 extension CommandTally {
