@@ -23,6 +23,8 @@ package final class CommandTally: Sendable {
         /// The same by ``clock``, in nanoseconds.
         let sampleBeganAt = Atomic<UInt64>(0)
         let isAlwaysMeasured = Atomic(false)
+        /// From when a quick call of such a command is a sample again, in nanoseconds.
+        let nextSampleAt = Atomic<UInt64>(0)
     }
 
     let table: CommandTable
@@ -73,7 +75,7 @@ package final class CommandTally: Sendable {
         rows[Int(command.number)].sampledAt.store(0, ordering: .relaxed)
     }
 
-    /// Counts plain calls that were carried out together; returns how long they took if they were measured.
+    /// Counts plain calls that were carried out together; returns how long they took if they are a sample, or slow.
     @inline(__always)
     @discardableResult
     func countPlainCalls(_ count: Int, of command: CommandPlace, since start: Instant?) -> Duration? {
@@ -107,17 +109,26 @@ package final class CommandTally: Sendable {
         // The latest sample began in the same millisecond.
         let start =
             start ?? Instant(nanoseconds: rows[Int(command.number)].sampleBeganAt.load(ordering: .relaxed))
-        client.noteDuration(countPlainCalls(count, of: command, since: start) ?? .zero, ofReceived: spelling)
+        guard let duration = countPlainCalls(count, of: command, since: start) else { return }
+        client.noteDuration(duration, ofReceived: spelling)
     }
 
+    /// Returns `nil` for a quick call of a command that is always measured, unless that is due for a sample.
     @inline(never)
-    private func takeSample(of command: CommandPlace, count: UInt64, since start: Instant) -> Duration {
-        let duration = clock().elapsed(since: start)
-        let nanoseconds = duration.wholeNanoseconds / count
-        rows[Int(command.number)].sampleInNanoseconds.store(nanoseconds, ordering: .relaxed)
+    private func takeSample(of command: CommandPlace, count: UInt64, since start: Instant) -> Duration? {
+        let (number, end) = (Int(command.number), max(clock().nanoseconds, start.nanoseconds))
+        let total = end - start.nanoseconds
+        let nanoseconds = total / count
+        rows[number].sampleInNanoseconds.store(nanoseconds, ordering: .relaxed)
+        if rows[number].isAlwaysMeasured.load(ordering: .relaxed) {
+            guard total >= 1_000_000 || end >= rows[number].nextSampleAt.load(ordering: .relaxed) else {
+                return nil
+            }
+            rows[number].nextSampleAt.store(end + 1_000_000, ordering: .relaxed)
+        }
         note(nanoseconds, of: command)
         addToLedger(count, of: command, nanoseconds: nanoseconds)
-        return duration
+        return .nanoseconds(Int64(clamping: total))
     }
 
     /// Notes the time of a plain call that was not measured, and is about to be counted, if the wall clock shows it to be slow.
@@ -195,7 +206,10 @@ package final class CommandTally: Sendable {
 
     /// Has the next plain call of each command measured.
     private func sampleAnew() {
-        for index in rows.indices { rows[index].sampledAt.store(0, ordering: .relaxed) }
+        for index in rows.indices {
+            rows[index].sampledAt.store(0, ordering: .relaxed)
+            rows[index].nextSampleAt.store(0, ordering: .relaxed)
+        }
     }
 
     /// What was counted since the beginning, for metrics.

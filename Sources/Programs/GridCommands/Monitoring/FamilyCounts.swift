@@ -8,23 +8,25 @@ package struct FamilyCounts: Hashable, Sendable {
 
     /// The calls in each bucket, without those in the buckets before it.
     package private(set) var callCounts = [UInt64](repeating: 0, count: boundsInMicroseconds.count + 1)
-    /// The time of all calls.
-    package private(set) var duration = Duration.zero
+    private var nanoseconds: UInt128 = 0
     package private(set) var errorCounts: [ErrorCause: UInt64] = [:]
 
     package init() {}
 
+    /// The time of all calls.
+    package var duration: Duration { .nanoseconds(1) * nanoseconds }
+
     package mutating func addCalls(_ count: UInt64, ofNanoseconds nanoseconds: UInt64) {
         let bounds = Self.boundsInMicroseconds
         callCounts[bounds.firstIndex { nanoseconds <= $0 * 1_000 } ?? bounds.count] += count
-        duration += .nanoseconds(nanoseconds) * count
+        self.nanoseconds += UInt128(nanoseconds) * UInt128(count)
     }
 
     package mutating func addError(_ cause: ErrorCause) { errorCounts[cause, default: 0] += 1 }
 
     package mutating func add(_ other: FamilyCounts) {
         for index in callCounts.indices { callCounts[index] += other.callCounts[index] }
-        duration += other.duration
+        nanoseconds += other.nanoseconds
         errorCounts.merge(other.errorCounts, uniquingKeysWith: +)
     }
 }
