@@ -31,9 +31,7 @@ struct ScriptCall: Hashable {
         for client: borrowing ClientState
     ) -> [UInt8] {
         var writer = WireWriter(reservingByteCount: script.code.count + request.byteCount + 64)
-        writer.write(client.reply.version.rawValue)
-        writer.write(UInt8(isReadOnly ? 1 : 0))
-        writer.write(client.keySpace.number)
+        writer.write(client.reply.version.rawValue, isReadOnly ? 1 : 0, client.keySpace.number)
         writer.writeCount(client.defaultTimeToLive.map { max(1, Int($0.wholeMilliseconds)) } ?? 0)
         if client.isRestricted {
             writer.writeText((client.user ?? .nobody).rules)

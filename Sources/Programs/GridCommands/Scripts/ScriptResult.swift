@@ -7,6 +7,12 @@ struct ScriptResult {
     private let bytes: [UInt8]
 
     static func bytes(reply: Span<UInt8>, messages: [ChannelMessage]) -> [UInt8] {
+        // A writer would cost the usual short reply twice as much.
+        guard !messages.isEmpty || reply.count > 32 else {
+            var bytes = [UInt8](repeating: 0, count: reply.count + 1)
+            for index in reply.indices { bytes[index + 1] = reply[index] }
+            return bytes
+        }
         var writer = WireWriter(reservingByteCount: reply.count + 1)
         writer.writeCount(messages.count)
         for message in messages {

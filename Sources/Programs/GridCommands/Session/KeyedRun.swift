@@ -192,7 +192,8 @@ struct KeyedRun: ~Copyable {
         _ client: inout ClientState, _ pipeline: inout Pipeline, _ woken: inout [Outbox]
     ) -> Bool {
         // An error comes up again, and is written then.
-        guard pipeline.hasRoomForScript, request.integer(at: 2) == 1,
+        guard pipeline.hasRoomForScript, request.range(at: 2).count == 1,
+            request.span(at: 2)[0] == UInt8(ascii: "1"),
             let asked = try? ScriptRequest(request, of: client),
             Replica.isValid(keyByteCount: asked.keys[0].count),
             let concern = asked.concern(on: asked.keys, for: client)
