@@ -33,8 +33,10 @@ struct ScriptRequest: Sendable {
             script, try script.isReadOnly || name[name.count - 3] == UInt8(ascii: "_")
         )
         if known == nil { library.insert(script) }
-        var keys: [[UInt8]] = []
-        for index in 3..<3 + Int(count) { keys.append(client.keySpace.name(of: request.bytes(at: index))) }
+        var keys = count > 0 ? [client.keySpace.name(of: request.bytes(at: 3))] : []
+        for index in 3 + keys.count..<3 + Int(count) {
+            keys.append(client.keySpace.name(of: request.bytes(at: index)))
+        }
         self.keys = keys
         call = ScriptCall.bytes(
             of: script, request, keyCount: Int(count), isReadOnly: isReadOnly, for: client)
