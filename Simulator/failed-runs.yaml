@@ -316,3 +316,6 @@ runs:
   - scenario: Simulator/regressions/random-857607.json
     seed: 857607
     cause: a node took its own stamps for proof that a jump of its wall clock was right
+  - scenario: Simulator/regressions/random-858556.json
+    seed: 858556
+    cause: a quorum read at a node that does not own the key left out the primary, which alone had that node's write

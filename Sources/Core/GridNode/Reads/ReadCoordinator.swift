@@ -23,8 +23,10 @@ struct ReadCoordinator: ~Copyable {
         var part = ValuePart.whole
         /// Nothing older will do.
         var floor: Version?
-        /// Whether the floor is only a write of this node, which may be evicted, or out of reach with its stand-in.
-        var isFloorOwnWrite = false
+        /// A recent write of this node that the read must see, unless it was evicted, or lost with its stand-in.
+        var ownWrite: Version?
+        /// Whether only the primary is sure to have a recent write of this node.
+        var followsOwnWrite = false
         /// Whether people want to know what one owner holds, deletions included.
         var isInspection = false
         /// Whether the owner is to tell when the key changes.
@@ -32,6 +34,20 @@ struct ReadCoordinator: ~Copyable {
         /// Whether the caller would begin it again; see ``RequestPostponement``.
         var mayBePostponed = false
         var trace: TraceContext?
+
+        /// The oldest version that answers the read.
+        var oldestVersion: Version? { ownWrite.map { max($0, floor ?? .least) } ?? floor }
+
+        /// Makes the read see what this node has written: a majority or a floor alone may miss it.
+        mutating func includeOwnWrites(at replica: Replica, _ wall: WallTime) {
+            let (key, writes) = (key, replica.recentWrites)
+            ownWrite = writes.exactVersion(ofKey: key, at: replica, wall)
+            switch writes.requirement(ofKey: key.span, replica.fingerprint(of: key.span), at: replica, wall) {
+            case .nothing: break
+            case .atLeast(let version): followsOwnWrite = version != ownWrite
+            case .primary: followsOwnWrite = true
+            }
+        }
     }
 
     struct Read: Sendable {
@@ -159,8 +175,7 @@ struct ReadCoordinator: ~Copyable {
             written = nil
         }
         let query = Query(
-            id: id, key: order.decision.key, part: order.terms.part, floor: written,
-            isFloorOwnWrite: written != nil,
+            id: id, key: order.decision.key, part: order.terms.part, ownWrite: written,
             wantsNews: order.terms.wantsNews, trace: order.trace)
         begin(query, under: ownership, until: order.endsAt, avoiding: avoided, over: &rpc, at: now)
     }
@@ -282,13 +297,14 @@ struct ReadCoordinator: ~Copyable {
         }
         // A majority need not include the only owner that is sure to have every acknowledged write.
         let needsPrimary =
-            replica.readsFromPrimary
-            && (required > 1 || read.query.floor != nil && !read.query.isFloorOwnWrite)
+            read.query.followsOwnWrite
+            || replica.readsFromPrimary && (required > 1 || read.query.floor != nil)
         let primary = (needsPrimary ? ownership.ordering.primary(of: slot) : nil).flatMap {
             rpc.isSilent(ownership.addresses[Int($0)], at: now) ? nil : $0
         }
         return ReadOperation(
-            required: required, demandsOwners: level.demandsOwners, floor: read.query.floor, owners: owners,
+            required: required, demandsOwners: level.demandsOwners, floor: read.query.oldestVersion,
+            owners: owners,
             others: ownership.bystanders(of: slot, limit: configuration.maximumBystanderCount),
             awaiting: primary, local: localIndex.map { ($0, own) },
             leftover: localIndex == nil ? own.form : nil)
@@ -392,15 +408,15 @@ struct ReadCoordinator: ~Copyable {
     ) {
         guard let (query, carried) = reads.read(key, { ($0.query, $0.carried) }) else { return }
         var outcome = outcome
-        if let carried, carried.metadata.version >= query.floor ?? .least {
+        if let carried, carried.metadata.version >= query.oldestVersion ?? .least {
             switch outcome {
             case .newest(let form, _) where form.metadata.version >= carried.metadata.version: break
             case .newest, .nothing, .outdated: outcome = .newest(carried, stale: [])
             case .unreachable: break
             }
         }
-        if query.isFloorOwnWrite, let write = query.floor, isLost(write, after: outcome, of: key, over: rpc) {
-            _ = reads.update(key) { ($0.query.floor, $0.query.isFloorOwnWrite) = (nil, false) }
+        if let write = query.ownWrite, isLost(write, after: outcome, of: key, over: rpc) {
+            _ = reads.update(key) { $0.query.ownWrite = nil }
             return beginAgain(key, over: &rpc, at: now)
         }
         let answer: CacheAnswer
@@ -419,7 +435,7 @@ struct ReadCoordinator: ~Copyable {
                     ofByteCount: wholeByteCount)
         case .nothing:
             answer = .missing
-        case .outdated where query.isFloorOwnWrite:
+        case .outdated where query.oldestVersion != query.floor:
             answer = .missing
         case .outdated:
             answer = .failed(.outdated)

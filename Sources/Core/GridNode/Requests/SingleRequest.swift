@@ -44,9 +44,11 @@ struct SingleRequest {
         guard case .read(.owners(let level), let part) = action else {
             return try writes.begin(order(configuration), over: &rpc, at: now)
         }
-        let query = ReadCoordinator.Query(
+        var query = ReadCoordinator.Query(
             id: id, key: key, level: level, part: part, floor: options.floor, wantsNews: options.wantsNews,
             mayBePostponed: options.mayBePostponed, trace: options.trace)
+        // ``ReadRouter`` has done this for a plain read.
+        if level != .one || options.floor != nil { query.includeOwnWrites(at: replica, now.wall) }
         let end = beganAt + configuration.readTimeout
         reads.begin(
             query, under: replica.ownership, until: end, avoiding: now.instant < end ? avoided : nil,

@@ -1,0 +1,34 @@
+import GridCache
+import GridCacheTesting
+import Testing
+
+@Suite("A member reads its own writes")
+struct OwnWriteTests {
+    /// Replication is slow, so that only the primary has a write when it is acknowledged.
+    private func cluster(zones: [String]) throws -> TestCluster {
+        let members = (0..<7).map { number in
+            var options = GridCache.Options()
+            options.replicaCount = 5
+            options.batchWindow = .milliseconds(200)
+            if !zones.isEmpty { options.zone = zones[number % zones.count] }
+            return options
+        }
+        return try TestCluster(members: members, seed: 1)
+    }
+
+    @Test("at every level, and with an older floor", arguments: [[], ["north", "south", "west"]])
+    func everyRead(zones: [String]) async throws {
+        let cluster = try cluster(zones: zones)
+        for number in 0..<60 {
+            let (cache, key) = (cluster[number % 7].cache, "key-\(number)")
+            try await cache.set(key, to: "old", concern: .all)
+            let old = try #require(try await cache.entry(key)).version
+            try await cache.set(key, to: "first", concern: .one)
+            #expect(try await cache.get(key, as: String.self, level: .quorum) == "first")
+            try await cache.set(key, to: "second", concern: .one)
+            #expect(try await cache.get(key, as: String.self, atLeast: old) == "second")
+            try await cache.delete(key, concern: .one)
+            #expect(try await cache.get(key, level: .quorum) == nil)
+        }
+    }
+}
