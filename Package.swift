@@ -1,4 +1,4 @@
-// swift-tools-version: 6.2
+// swift-tools-version: 6.3
 
 import PackageDescription
 
@@ -34,8 +34,9 @@ func tests(_ layer: String, _ name: String, _ dependencies: [Target.Dependency])
         swiftSettings: strict)
 }
 
-/// For what can be left out of a build together with the libraries that it needs.
-let quic: Target.Dependency = .target(name: "GridQUIC", condition: .when(traits: ["QUIC"]))
+/// For what can be left out of a build together with the libraries that it needs. Homebrew's ngtcp2 lacks GnuTLS.
+let withQUIC: TargetDependencyCondition? = .when(platforms: [.linux], traits: ["QUIC"])
+let quic: Target.Dependency = .target(name: "GridQUIC", condition: withQUIC)
 
 let foundations: [Target] = [
     module("Sources/Foundations", "GridDeterminism"),
@@ -51,7 +52,8 @@ let core: [Target] = [
     module("Sources/Core", "GridPlacement", ["GridDeterminism", "GridIdentity"]),
     module("Sources/Core", "GridMembership", ["GridDeterminism", "GridIdentity", "GridWire"], [lifetimes]),
     .systemLibrary(
-        name: "CLZ4", path: "Sources/Core/CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
+        name: "CLZ4", path: "Sources/Core/CLZ4", pkgConfig: "liblz4",
+        providers: [.apt(["liblz4-dev"]), .brew(["lz4"])]),
     .target(name: "CGridMemory", path: "Sources/Core/CGridMemory"),
     module(
         "Sources/Core", "GridStore",
@@ -223,7 +225,7 @@ let programs: [Target] = [
             "GridNode", "GridReplication", "GridRuntime", "GridSidecar", "GridSnapshot", "GridStore",
             "GridTLS",
             "GridTransport",
-            .target(name: "GridHTTP3", condition: .when(traits: ["QUIC"])),
+            .target(name: "GridHTTP3", condition: withQUIC),
         ], resources: dashboardParts.map { .embedInCode("Page/\($0)") }),
     module(
         "Sources", "GridCacheConfiguration",
@@ -459,6 +461,8 @@ let testing: [Target] = [
 
 let package = Package(
     name: "GridCache",
+    // `InlineArray` and `Array.span` need it.
+    platforms: [.macOS(.v26)],
     products: [
         .library(name: "GridCache", targets: ["GridCache"]),
         .library(name: "GridCacheConfiguration", targets: ["GridCacheConfiguration"]),
@@ -475,7 +479,7 @@ let package = Package(
         .trait(
             name: "QUIC",
             description:
-                "Members can be connected by QUIC, which needs ngtcp2 and GnuTLS; gridcached serves HTTP/3, "
+                "On Linux, members can be connected by QUIC, which needs ngtcp2 and GnuTLS; gridcached serves HTTP/3, "
                 + "which also needs nghttp3."),
     ],
     targets: [

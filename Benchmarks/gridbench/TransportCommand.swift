@@ -2,7 +2,7 @@ import GridCommandLine
 import GridTLS
 import GridTransport
 
-#if QUIC
+#if QUIC && os(Linux)
     import GridQUIC
 #endif
 
@@ -75,7 +75,7 @@ struct TransportCommand {
         var carriers: [(String, any Carrier)] = [
             ("TCP", TCPCarrier()), ("TCP, TLS", TCPCarrier(credentials: credentials)),
         ]
-        #if QUIC
+        #if QUIC && os(Linux)
             do throws(CredentialProblem) {
                 carriers.append(("QUIC", try QUICCarrier(credentials: credentials)))
             } catch {

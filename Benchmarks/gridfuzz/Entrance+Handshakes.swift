@@ -4,7 +4,7 @@ import GridRuntime
 import GridTLS
 import GridTransport
 
-#if QUIC
+#if QUIC && os(Linux)
     import GridQUIC
 #endif
 
@@ -32,7 +32,7 @@ func greet(_ credentials: TLSCredentials, with words: Span<UInt8>) {
     precondition(!session.isEstablished, "a stranger was let in")
 }
 
-#if QUIC
+#if QUIC && os(Linux)
     func quicCarrier(credentials: TLSCredentials) throws(CredentialProblem) -> QUICCarrier {
         try QUICCarrier(credentials: credentials)
     }

@@ -39,7 +39,7 @@ enum Entrance: String, CaseIterable {
     case binary
     /// The first words of an encrypted connection.
     case tls
-    #if QUIC
+    #if QUIC && os(Linux)
         /// The first datagram of a stranger.
         case quic
     #endif
@@ -97,7 +97,7 @@ enum Entrance: String, CaseIterable {
         case .tls:
             let credentials = try TLSCredentials(.secrets(secretPath), for: nil)
             return { greet(credentials, with: $0) }
-        #if QUIC
+        #if QUIC && os(Linux)
             case .quic:
                 let carrier = try quicCarrier(credentials: TLSCredentials(.secrets(secretPath), for: nil))
                 return { greet(carrier, with: $0) }

@@ -11,13 +11,19 @@
 
 bool grid_crc32c_is_accelerated(void) { return __builtin_cpu_supports("sse4.2"); }
 
-#elif defined(__aarch64__) && defined(__ARM_FEATURE_CRC32)
-#include <arm_acle.h>
-#define CRC_TARGET
-#define CRC_EIGHT_BYTES(remainder, word) __crc32cd(remainder, word)
-#define CRC_BYTE(remainder, byte) __crc32cb(remainder, byte)
+#elif defined(__aarch64__) && (defined(__ARM_FEATURE_CRC32) || defined(__linux__))
+#define CRC_TARGET __attribute__((target("crc")))
+#define CRC_EIGHT_BYTES(remainder, word) __builtin_arm_crc32cd(remainder, word)
+#define CRC_BYTE(remainder, byte) __builtin_arm_crc32cb(remainder, byte)
 
+#ifdef __ARM_FEATURE_CRC32
 bool grid_crc32c_is_accelerated(void) { return true; }
+#else
+#include <sys/auxv.h>
+
+// The instructions are optional in ARMv8.0, which is the default target on Linux.
+bool grid_crc32c_is_accelerated(void) { return (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0; }
+#endif
 
 #else
 

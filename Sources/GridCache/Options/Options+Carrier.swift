@@ -1,7 +1,7 @@
 internal import GridTLS
 internal import GridTransport
 
-#if QUIC
+#if QUIC && os(Linux)
     internal import GridQUIC
 #endif
 
@@ -14,7 +14,7 @@ extension GridCache.Options {
         switch transport {
         case .tcp: return TCPCarrier(credentials: credentials)
         case .quic:
-            #if QUIC
+            #if QUIC && os(Linux)
                 guard let credentials else {
                     throw .invalidOptions(["QUIC is always encrypted: set authentication as well"])
                 }
@@ -25,7 +25,7 @@ extension GridCache.Options {
                 }
             #else
                 throw .invalidOptions([
-                    "this program was built without the QUIC trait; rebuild it with the trait, or use TCP"
+                    "this program was built without the QUIC trait; rebuild it on Linux with the trait, or use TCP"
                 ])
             #endif
         }

@@ -4,6 +4,10 @@
 #include <string.h>
 #include <strings.h>
 
+#if LIBCURL_VERSION_NUM < 0x075500
+#error "GridCacheOperations, GridCacheS3 and the programs need libcurl 7.85 or later"
+#endif
+
 // Swift cannot call functions with a variable number of arguments; this does.
 
 // What a server answered.

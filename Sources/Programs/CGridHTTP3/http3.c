@@ -7,6 +7,10 @@
 #include "CGridHTTP3.h"
 
 #include <nghttp3/nghttp3.h>
+
+#if NGHTTP3_VERSION_NUM < 0x000800
+#error "HTTP/3 needs nghttp3 0.8 or later; to build without it, add traits: [] to the dependency on GridCache"
+#endif
 #include <stdlib.h>
 #include <string.h>
 

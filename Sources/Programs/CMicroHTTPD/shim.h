@@ -1,5 +1,9 @@
 #include <microhttpd.h>
 
+#if MHD_VERSION < 0x00097500
+#error "GridCacheOperations and gridcached need libmicrohttpd 0.9.75 or later"
+#endif
+
 // Swift cannot call functions with a variable number of arguments; these do.
 
 // Serves the port of `listener` on a thread of its own; returns null when the system refuses.
@@ -11,7 +15,7 @@ static inline struct MHD_Daemon *cgrid_http_start(
     MHD_AccessHandlerCallback receive, MHD_RequestCompletedCallback complete,
     MHD_NotifyConnectionCallback notify, void *context) {
     return MHD_start_daemon(
-        MHD_USE_EPOLL_INTERNAL_THREAD | MHD_USE_SUSPEND_RESUME, 0, 0, 0, receive, context,
+        MHD_USE_AUTO_INTERNAL_THREAD | MHD_USE_SUSPEND_RESUME, 0, 0, 0, receive, context,
         MHD_OPTION_LISTEN_SOCKET, (MHD_socket)listener,
         MHD_OPTION_CONNECTION_LIMIT, connection_count,
         MHD_OPTION_PER_IP_CONNECTION_LIMIT, connection_count_per_address,

@@ -5,6 +5,10 @@
 
 #include <ngtcp2/ngtcp2.h>
 
+#if NGTCP2_VERSION_NUM < 0x000C01
+#error "QUIC needs ngtcp2 0.12.1 or later; to build without it, add traits: [] to the dependency on GridCache"
+#endif
+
 #if NGTCP2_VERSION_NUM < 0x010000
 
 typedef ngtcp2_connection_close_error ngtcp2_ccerr;

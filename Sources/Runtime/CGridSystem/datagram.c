@@ -1,5 +1,7 @@
 #ifdef __linux__
 #define _GNU_SOURCE
+#elif defined(__APPLE__)
+#define __APPLE_USE_RFC_3542
 #endif
 
 #include "CGridSystem.h"

@@ -13,6 +13,10 @@
 
 #include <openssl/ssl.h>
 
+#if OPENSSL_VERSION_NUMBER < 0x30000000L
+#error "GridCache needs OpenSSL 3.0 or later"
+#endif
+
 // As many as a rotation needs, and a few more.
 #define MAXIMUM_SECRET_COUNT 16
 

@@ -142,7 +142,7 @@ package final class FolderStore: ObjectStore {
         }
         // The write that follows reports what is wrong with the folder.
         guard isDue, let files = try? files(in: folder + "/") else { return }
-        for file in files where file.name.hasSuffix(Self.draftSuffix) && file.status.st_mtim.tv_sec < bound {
+        for file in files where file.name.hasSuffix(Self.draftSuffix) && file.status.modifiedAt < bound {
             unsafe unlink(folder + "/" + file.name)
         }
     }
@@ -242,5 +242,16 @@ extension String {
     var parentFolder: String {
         guard let slash = dropLast().lastIndex(of: "/") else { return self == "/" ? "/" : "." }
         return slash == startIndex ? "/" : String(self[..<slash])
+    }
+}
+
+extension stat {
+    /// In seconds since 1970.
+    fileprivate var modifiedAt: Int {
+        #if canImport(Glibc)
+            st_mtim.tv_sec
+        #else
+            st_mtimespec.tv_sec
+        #endif
     }
 }

@@ -1,4 +1,4 @@
-#if QUIC
+#if QUIC && os(Linux)
     import GridLink
     import GridTransport
     import Testing

@@ -4,7 +4,7 @@ import GridIdentity
 import GridTLS
 import GridTransport
 
-#if QUIC
+#if QUIC && os(Linux)
     import GridQUIC
 #endif
 
@@ -13,7 +13,7 @@ enum Way: CaseIterable, Sendable {
     case plain
     case certificates
     case secret
-    #if QUIC
+    #if QUIC && os(Linux)
         case quicWithCertificates
         case quicWithSecret
     #endif
@@ -23,7 +23,7 @@ enum Way: CaseIterable, Sendable {
         switch self {
         case .plain, .secret: false
         case .certificates: true
-        #if QUIC
+        #if QUIC && os(Linux)
             case .quicWithCertificates: true
             case .quicWithSecret: false
         #endif
@@ -35,7 +35,7 @@ enum Way: CaseIterable, Sendable {
         switch self {
         case .plain: return TCPCarrier()
         case .certificates, .secret: return TCPCarrier(credentials: try credentials(of: name, in: folder))
-        #if QUIC
+        #if QUIC && os(Linux)
             case .quicWithCertificates, .quicWithSecret:
                 return try QUICCarrier(credentials: credentials(of: name, in: folder))
         #endif

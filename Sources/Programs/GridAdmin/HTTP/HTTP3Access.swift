@@ -1,13 +1,13 @@
 import GridIdentity
 import GridRuntime
 
-#if QUIC
+#if QUIC && os(Linux)
     internal import GridHTTP3
 #endif
 
 /// What clients of HTTP/3 are shown, as its files were when they were read.
 package struct HTTP3Credentials: Sendable {
-    #if QUIC
+    #if QUIC && os(Linux)
         let certificate: HTTP3Certificate
     #endif
 
@@ -15,7 +15,7 @@ package struct HTTP3Credentials: Sendable {
     ///
     /// - Throws: an error that describes itself, when they cannot be used, or this build has no HTTP/3.
     package init(certificateFile: String, keyFile: String) throws {
-        #if QUIC
+        #if QUIC && os(Linux)
             certificate = try HTTP3Certificate(certificateFile: certificateFile, keyFile: keyFile)
         #else
             throw MissingHTTP3()
@@ -32,7 +32,7 @@ struct MissingHTTP3: Error, CustomStringConvertible {
 
 /// The second way to the routes: HTTP/3, if this build has it.
 final class HTTP3Access: Sendable {
-    #if QUIC
+    #if QUIC && os(Linux)
         private let server: HTTP3Server
         private let limits: HTTPLimits
 
@@ -92,7 +92,7 @@ final class HTTP3Access: Sendable {
     #endif
 }
 
-#if QUIC
+#if QUIC && os(Linux)
     extension HTTPRequest {
         fileprivate init(_ request: HTTP3Request) {
             var fields: [Field: String] = [:]

@@ -16,6 +16,11 @@
 // A shim because Swift has no thread-local variables; the address of one is the cheapest identity there is.
 uintptr_t cgrid_thread_identity(void);
 
+// On how many cores the calling thread may run; at least 1.
+//
+// A shim because libuv has it only since 1.44, and Swift cannot use the macros of a CPU set.
+int cgrid_thread_core_count(void);
+
 // Names the calling thread for debuggers and `top`; at most 15 bytes are kept.
 //
 // A shim because pthread_setname_np is a GNU extension with one parameter on macOS and two on Linux.

@@ -1,4 +1,4 @@
-private import CUV
+private import CGridSystem
 private import Synchronization
 
 /// A fixed number of loops that share the connections of a process.
@@ -12,7 +12,7 @@ package final class EventLoopGroup: Sendable {
 
     /// How many threads this process can keep busy, given its CPU affinity and quota; at most ``maximumCount``.
     package static var coreCount: Int {
-        ContainerLimits.ofProcess.threadCount(onCores: Int(uv_available_parallelism()))
+        ContainerLimits.ofProcess.threadCount(onCores: Int(cgrid_thread_core_count()))
     }
 
     /// Makes loops that are named after the group, with a number behind.
