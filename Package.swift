@@ -183,19 +183,20 @@ let programs: [Target] = [
     .systemLibrary(
         name: "CZlib", path: "Sources/Programs/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
     module("Sources/Programs", "GridGzip", ["CZlib"]),
+    module("Sources/Programs", "GridMonitoring", ["GridDeterminism"]),
     module(
         "Sources/Programs", "GridCommands",
         [
-            "CGridLua", "CXXHash", "GridCollections", "GridDeterminism", "GridIdentity", "GridNode",
-            "GridPlacement",
-            "GridRDB", "GridReplication", "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridWire",
+            "CGridLua", "CXXHash", "GridCollections", "GridDeterminism", "GridIdentity", "GridMonitoring",
+            "GridNode", "GridPlacement", "GridRDB", "GridReplication", "GridStore", "GridTLS", "GridTraces",
+            "GridVersioning", "GridWire",
         ], [lifetimes]),
     module(
         "Sources/Programs", "GridSidecar",
         [
             "GridCollections", "GridCommands", "GridDeterminism", "GridDriver", "GridIdentity", "GridLink",
-            "GridMembership", "GridNode", "GridReplication", "GridRuntime", "GridSnapshot", "GridStore",
-            "GridTLS", "GridVersioning",
+            "GridMembership", "GridMonitoring", "GridNode", "GridReplication", "GridRuntime", "GridSnapshot",
+            "GridStore", "GridTLS", "GridVersioning",
         ], [lifetimes]),
     .systemLibrary(
         name: "CCURL", path: "Sources/Programs/CCURL", pkgConfig: "libcurl",
@@ -219,12 +220,9 @@ let programs: [Target] = [
     module(
         "Sources/Programs", "GridAdmin",
         [
-            "CMicroHTTPD", "GridCache", "GridCollections", "GridCommands", "GridConfiguration",
-            "GridDeterminism",
-            "GridDocument", "GridDriver", "GridHTTPClient", "GridIdentity", "GridLink", "GridMembership",
-            "GridNode", "GridReplication", "GridRuntime", "GridSidecar", "GridSnapshot", "GridStore",
-            "GridTLS",
-            "GridTransport",
+            "CMicroHTTPD", "GridCache", "GridCollections", "GridDeterminism", "GridDocument", "GridDriver",
+            "GridHTTPClient", "GridIdentity", "GridLink", "GridMembership", "GridMonitoring", "GridNode",
+            "GridReplication", "GridRuntime", "GridSnapshot", "GridStore", "GridTLS", "GridTransport",
             .target(name: "GridHTTP3", condition: withQUIC),
         ], resources: dashboardParts.map { .embedInCode("Page/\($0)") }),
     module(
@@ -232,10 +230,7 @@ let programs: [Target] = [
         ["GridCache", "GridConfiguration", "GridIdentity", "GridReplication", "GridYAML"]),
     module(
         "Sources", "GridCacheOperations",
-        [
-            "GridAdmin", "GridCache", "GridCollections", "GridConfiguration", "GridDriver", "GridIdentity",
-            "GridRuntime",
-        ]),
+        ["GridAdmin", "GridCache", "GridDriver", "GridIdentity", "GridRuntime"]),
     module("Sources", "GridCacheS3", ["GridCache", "GridS3", "GridSnapshot"]),
     .executableTarget(
         name: "gridcached",

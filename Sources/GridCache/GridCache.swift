@@ -45,7 +45,7 @@ public final class GridCache: Sendable {
     ///
     /// - Throws: ``GridCacheError/invalidOptions(_:)`` or ``GridCacheError/cannotListen(_:)``; nothing runs then.
     public convenience init(options: Options = Options()) throws(GridCacheError) {
-        try self.init(options: options) { _ in }
+        try self.init(options: options, observer: { _ in })
     }
 
     /// Starts a member whose occurrences `observer` hears of, on one of the member's threads.

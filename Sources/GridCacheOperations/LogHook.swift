@@ -1,10 +1,6 @@
-internal import GridAdmin
 public import GridCache
-private import GridCollections
-internal import GridConfiguration
-internal import GridDriver
 
-/// Gives the log events of an embedded member to the app's logger; their names and fields are those of the sidecar.
+/// A log handler that a member shares with its ``OperationsServer``, so that `gridctl log-level` can change its level.
 ///
 ///     let log = LogHook { event in logger.info("\(event.name)", metadata: event.metadata.mapValues { "\($0)" }) }
 ///     let cache = try GridCache(options: options, log: log)
@@ -25,41 +21,16 @@ public final class LogHook: Sendable {
         public let metadata: [String: String]
     }
 
-    let sink: Sink
+    let sink: EventHandler
 
     /// Makes a hook for the events of `level` and above.
     ///
     /// `handler` is called on the member's threads, so it must not block.
     public init(level: Level = .info, _ handler: @escaping @Sendable (Event) -> Void) {
-        sink = Sink(level: level == .warning ? .warn : .init(rawValue: level.rawValue) ?? .info, handler)
-    }
-
-    final class Sink: EventSink {
-        private let leastLevel: Locked<SidecarConfiguration.Log.Level>
-        private let handler: @Sendable (Event) -> Void
-
-        init(level: SidecarConfiguration.Log.Level, _ handler: @escaping @Sendable (Event) -> Void) {
-            leastLevel = Locked(level)
-            self.handler = handler
-        }
-
-        var level: SidecarConfiguration.Log.Level {
-            get { leastLevel.withLock { $0 } }
-            set { leastLevel.withLock { $0 = newValue } }
-        }
-
-        func write(_ event: LogEvent) {
-            guard event.level >= level else { return }
-            var metadata: [String: String] = [:]
-            for (name, value) in event.fields {
-                switch value {
-                case .text(let text), .number(let text): metadata[name] = text
-                }
-            }
+        sink = EventHandler(level: .init(rawValue: level.rawValue) ?? .info) {
             handler(
                 Event(
-                    level: Level(rawValue: event.level.rawValue) ?? .warning, name: event.name,
-                    metadata: metadata))
+                    level: Level(rawValue: $0.level.rawValue) ?? .info, name: $0.name, metadata: $0.metadata))
         }
     }
 }
@@ -67,7 +38,6 @@ public final class LogHook: Sendable {
 extension GridCache {
     /// Starts a member, as `init(options:)` does, that reports to `log`.
     public convenience init(options: Options = Options(), log: LogHook) throws(GridCacheError) {
-        let occurrences = OccurrenceLog(log.sink)
-        try self.init(options: options) { occurrences.write($0) }
+        try self.init(options: options, sink: log.sink)
     }
 }

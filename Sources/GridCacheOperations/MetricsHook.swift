@@ -1,16 +1,6 @@
-private import GridAdmin
 public import GridCache
-private import GridCollections
 
-/// Gives the metrics of an embedded member to the app's metrics library, with the names and labels of the sidecar.
-///
-///     for sample in hook.collect() {
-///         if sample.isCounter {
-///             FloatingPointCounter(label: sample.label, dimensions: sample.dimensions).increment(by: sample.value)
-///         } else {
-///             Gauge(label: sample.label, dimensions: sample.dimensions).record(sample.value)
-///         }
-///     }
+/// The same as `GridCache.MetricsCollector`, which does not need this product.
 public final class MetricsHook: Sendable {
     /// One series at one moment.
     public struct Sample: Sendable {
@@ -24,22 +14,15 @@ public final class MetricsHook: Sendable {
         public let value: Double
     }
 
-    private let cache: GridCache
-    private let counters = Locked<[[String]: Double]>([:])
+    private let collector: GridCache.MetricsCollector
 
     /// Makes a hook for one member.
-    public init(for cache: GridCache) { self.cache = cache }
+    public init(for cache: GridCache) { collector = GridCache.MetricsCollector(for: cache) }
 
     /// The current samples; call it periodically, or when the app's metrics are scraped.
     public func collect() -> [Sample] {
-        counters.withLock { counters in
-            Metric.readings(of: cache).map { reading in
-                let series = [reading.name] + reading.labels.map(\.1)
-                let former = reading.isCounter ? counters.updateValue(reading.value, forKey: series) : nil
-                return Sample(
-                    label: reading.name, dimensions: reading.labels, isCounter: reading.isCounter,
-                    value: former.map { max(0, reading.value - $0) } ?? reading.value)
-            }
+        collector.collect().map {
+            Sample(label: $0.label, dimensions: $0.dimensions, isCounter: $0.isCounter, value: $0.value)
         }
     }
 }

@@ -1,6 +1,5 @@
 private import GridAdmin
 public import GridCache
-private import GridConfiguration
 private import GridDriver
 private import GridIdentity
 private import GridRuntime
@@ -28,7 +27,7 @@ public final class OperationsServer: Sendable {
     private let cache: GridCache
     private let driver: NodeDriver
     private let server: AdminServer
-    private let log: LogHook.Sink
+    private let log: EventHandler
 
     /// Claims the port; `gridctl log-level` changes the level of `log`.
     ///
@@ -75,7 +74,7 @@ public final class OperationsServer: Sendable {
         let controls = ProgramControls(
             logLevel: { [log] in log.level.rawValue },
             setLogLevel: { [log] name in
-                guard let level = SidecarConfiguration.Log.Level(rawValue: name) else { return false }
+                guard let level = LogLevel(rawValue: name) else { return false }
                 log.level = level
                 return true
             }, end: { _ in departure.yield() })

@@ -1,9 +1,14 @@
 /// How many of some things took how long, as Prometheus counts them.
-struct Histogram: Hashable, Sendable {
+package struct Histogram: Hashable, Sendable {
     /// Everything that took no longer than `bound`.
-    struct Bucket: Hashable, Sendable {
-        let bound: Duration
-        var count: UInt64
+    package struct Bucket: Hashable, Sendable {
+        package let bound: Duration
+        package var count: UInt64
+
+        package init(bound: Duration, count: UInt64) {
+            self.bound = bound
+            self.count = count
+        }
     }
 
     private(set) var buckets: [Bucket]
@@ -13,19 +18,19 @@ struct Histogram: Hashable, Sendable {
     /// Makes an empty histogram.
     ///
     /// - Precondition: the bounds ascend.
-    init(bounds: [Duration]) {
+    package init(bounds: [Duration]) {
         precondition(zip(bounds, bounds.dropFirst()).allSatisfy(<), "bounds do not ascend: \(bounds)")
         buckets = bounds.map { Bucket(bound: $0, count: 0) }
     }
 
     /// Takes over what was counted elsewhere.
-    init(buckets: [Bucket], count: UInt64, sum: Duration) {
+    package init(buckets: [Bucket], count: UInt64, sum: Duration) {
         self.buckets = buckets
         self.count = count
         self.sum = sum
     }
 
-    mutating func add(_ time: Duration) {
+    package mutating func add(_ time: Duration) {
         for index in buckets.indices where time <= buckets[index].bound { buckets[index].count += 1 }
         count += 1
         sum += time

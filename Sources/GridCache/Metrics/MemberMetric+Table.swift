@@ -1,102 +1,99 @@
-private import GridCache
-private import GridDeterminism
-private import GridRuntime
-private import GridSidecar
+// The metrics of a member: what is measured, what it is called, and what it means.
 
-// The table: what is measured, what it is called, and what it means.
-
-extension Metric {
-    /// Every metric, in the order of the answers and of the reference.
-    package static let all = ofMember + clients + commands + http + process
-    static let ofMember = members + entries + loading + replication + zones + snapshots
+extension MemberMetric {
+    /// In the order of the answers and of the reference.
+    package static let all = members + entries + loading + replication + zones + snapshots
 
     private static let members = [
-        Metric(.gauge, "gridcache_ready", "Whether this node serves requests: 1 or 0.") {
+        MemberMetric(.gauge, "gridcache_ready", "Whether this node serves requests: 1 or 0.") {
             .flag($0.cache.isReady)
         },
-        Metric(.gauge, "gridcache_members", by: "state", "Members known to this node, including itself.") {
+        MemberMetric(
+            .gauge, "gridcache_members", by: "state", "Members known to this node, including itself."
+        ) {
             snapshot in
             GridCache.Member.State.allCases.map { state in
                 (state.rawValue, .count(snapshot.members.count { $0.state == state }))
             }
         },
-        Metric(
+        MemberMetric(
             .gauge, "gridcache_awaited_members",
             "Further members that this node must see before it is first ready; see min_initial_members."
         ) { .count($0.cache.awaitedMemberCount) },
-        Metric(
+        MemberMetric(
             .gauge, "gridcache_health_score",
             "Local health score from 0 (healthy) to 8; rises when this node misses replies."
         ) { .count($0.cache.healthScore) },
-        Metric(
+        MemberMetric(
             .gauge, "gridcache_held_down",
             "Whether this node is held down and owns no slots until it is stable: 1 or 0."
         ) { .flag($0.cache.isHeldDown) },
-        Metric(
+        MemberMetric(
             .gauge, "gridcache_waiting_member_news", "Members with a gossip update queued for dissemination."
         ) {
             .count($0.cache.waitingMemberNewsCount)
         },
-        Metric(
+        MemberMetric(
             .counter, "gridcache_probes_total", "Failure-detection probes sent by this node."
         ) {
             .count($0.cache.probeCount)
         },
-        Metric(.counter, "gridcache_failed_probes_total", "Probes that got no reply.") {
+        MemberMetric(.counter, "gridcache_failed_probes_total", "Probes that got no reply.") {
             .count($0.cache.failedProbeCount)
         },
-        Metric(
+        MemberMetric(
             .counter, "gridcache_refutations_total",
             "Times this node refuted a claim that it had failed."
         ) { .count($0.cache.refutationCount) },
     ]
 
     private static let entries = [
-        Metric(.gauge, "gridcache_entries", "Live entries on this node, including replicas.") {
+        MemberMetric(.gauge, "gridcache_entries", "Live entries on this node, including replicas.") {
             .count($0.cache.entryCount)
         },
-        Metric(.gauge, "gridcache_tombstones", "Tombstones on this node.") {
+        MemberMetric(.gauge, "gridcache_tombstones", "Tombstones on this node.") {
             .count($0.cache.tombstoneCount)
         },
-        Metric(.gauge, "gridcache_memory_used_bytes", "Memory used by entries and their indexes.") {
+        MemberMetric(.gauge, "gridcache_memory_used_bytes", "Memory used by entries and their indexes.") {
             .count($0.cache.memoryByteCount)
         },
-        Metric(.gauge, "gridcache_memory_limit_bytes", "Memory limit for entries and their indexes.") {
+        MemberMetric(.gauge, "gridcache_memory_limit_bytes", "Memory limit for entries and their indexes.") {
             .count($0.cache.memoryLimitInBytes)
         },
-        Metric(.counter, "gridcache_hits_total", "Reads of the local store that found a value.") {
+        MemberMetric(.counter, "gridcache_hits_total", "Reads of the local store that found a value.") {
             .count($0.cache.hitCount)
         },
-        Metric(.counter, "gridcache_misses_total", "Reads of the local store that found no value.") {
+        MemberMetric(.counter, "gridcache_misses_total", "Reads of the local store that found no value.") {
             .count($0.cache.missCount)
         },
-        Metric(.counter, "gridcache_evictions_total", "Entries evicted for lack of memory.") {
+        MemberMetric(.counter, "gridcache_evictions_total", "Entries evicted for lack of memory.") {
             .count($0.cache.evictionCount)
         },
-        Metric(
+        MemberMetric(
             .counter, "gridcache_returns_total",
             "Ghost hits: entries written again soon after eviction, which more memory would have kept."
         ) { .count($0.cache.returnCount) },
-        Metric(.counter, "gridcache_expirations_total", "Entries removed because they expired.") {
+        MemberMetric(.counter, "gridcache_expirations_total", "Entries removed because they expired.") {
             .count($0.cache.expirationCount)
         },
     ]
 
     private static let loading = [
-        Metric(
+        MemberMetric(
             .counter, "gridcache_invalidations_total",
             "Invalidations of tags and namespaces applied on this node."
         ) {
             .count($0.cache.invalidationCount)
         },
-        Metric(.gauge, "gridcache_tag_bytes", "Memory used for remembering invalidations.") {
+        MemberMetric(.gauge, "gridcache_tag_bytes", "Memory used for remembering invalidations.") {
             .count($0.cache.tagByteCount)
         },
-        Metric(.gauge, "gridcache_watchers", "Watchers of changes on this node.") {
+        MemberMetric(.gauge, "gridcache_watchers", "Watchers of changes on this node.") {
             .count($0.cache.watcherCount)
         },
-        Metric(.gauge, "gridcache_change_bytes", "Memory used by the change log and the buffers of watchers.")
-        {
+        MemberMetric(
+            .gauge, "gridcache_change_bytes", "Memory used by the change log and the buffers of watchers."
+        ) {
             .count($0.cache.changeByteCount)
         },
         namespaceCounter(
@@ -129,148 +126,72 @@ extension Metric {
 
     /// A counter with one series for each namespace.
     private static func namespaceCounter(
-        _ name: String, _ help: String, _ value: @escaping @Sendable (NamespaceStatistics) -> Value
-    ) -> Metric {
-        Metric(.counter, name, by: "namespace", help) { $0.cache.namespaces.map { ($0.name, value($0)) } }
+        _ name: String, _ help: String, _ value: @escaping @Sendable (NamespaceStatistics) -> MetricValue
+    ) -> MemberMetric {
+        MemberMetric(.counter, name, by: "namespace", help) {
+            $0.cache.namespaces.map { ($0.name, value($0)) }
+        }
     }
 
     private static let replication = [
-        Metric(.gauge, "gridcache_owned_slots", "Slots owned by this node, out of 16384.") {
+        MemberMetric(.gauge, "gridcache_owned_slots", "Slots owned by this node, out of 16384.") {
             .count($0.cache.ownedSlotCount)
         },
-        Metric(
+        MemberMetric(
             .gauge, "gridcache_settled_slots",
             "Owned slots that are fully synced; fewer than the owned slots during a handoff."
         ) { .count($0.cache.settledSlotCount) },
-        Metric(
+        MemberMetric(
             .gauge, "gridcache_incomplete_slots",
             "Slots in which this node lacks replicas that it refused because it was out of memory."
         ) { .count($0.cache.incompleteSlotCount) },
-        Metric(
+        MemberMetric(
             .gauge, "gridcache_clock_correction_seconds",
             "What this node adds to its wall clock, which is behind the cluster's; normally 0."
         ) { .seconds($0.cache.clockCorrection) },
-        Metric(.counter, "gridcache_accepted_writes_total", "Writes accepted by this node.") {
+        MemberMetric(.counter, "gridcache_accepted_writes_total", "Writes accepted by this node.") {
             .count($0.cache.acceptedWriteCount)
         },
-        Metric(
+        MemberMetric(
             .counter, "gridcache_replicated_entries_total",
             "Entries from other nodes that were newer than the local replica."
         ) {
             .count($0.cache.replicatedEntryCount)
         },
-        Metric(
+        MemberMetric(
             .counter, "gridcache_refused_entries_total",
             "Entries from other nodes that were rejected: too large, out of memory, or clock too far ahead."
         ) { .count($0.cache.refusedEntryCount) },
-        Metric(
+        MemberMetric(
             .counter, "gridcache_slowed_writes_total",
             "Throttled writes: replies delayed because an owner was far behind."
         ) { .count($0.cache.slowedWriteCount) },
-        Metric(
+        MemberMetric(
             .counter, "gridcache_abandoned_copies_total",
             "Dropped replications: copies not sent to an owner because its outbox was full."
         ) { .count($0.cache.abandonedCopyCount) },
-        Metric(
+        MemberMetric(
             .counter, "gridcache_repaired_entries_total",
             "Entries whose local replica was found to differ from another owner's."
         ) { .count($0.cache.repairedEntryCount) },
-        Metric(
+        MemberMetric(
             .counter, "gridcache_uncompared_slots_total",
             "Slots sent whole, because a member of an older release could not compare them."
         ) { .count($0.cache.uncomparedSlotCount) },
-        Metric(
+        MemberMetric(
             .gauge, "gridcache_replication_queue_length", by: "peer",
             "Changes, and slots to hand off or compare, queued for a peer."
         ) { $0.cache.peers.map { ($0.memberName, .count($0.waitingCount)) } },
-        Metric(
+        MemberMetric(
             .counter, "gridcache_replication_queue_overflows_total", by: "peer",
             "Changes that did not fit into the queue for a peer, so that their slots are compared instead."
         ) { $0.cache.peers.map { ($0.memberName, .count($0.overflowCount)) } },
-        Metric(
+        MemberMetric(
             .histogram, "gridcache_replication_lag_seconds", by: "peer",
             "Time from accepting a change on this node to its acknowledgement by a peer."
         ) { $0.cache.peers.map { ($0.memberName, .histogram(Histogram($0))) } },
     ]
 
-    private static let clients = [
-        Metric(.gauge, "gridcache_clients", "Connected Redis clients.") {
-            .count($0.clients?.connectedClientCount ?? 0)
-        },
-        Metric(.counter, "gridcache_accepted_clients_total", "Redis client connections accepted.") {
-            .count($0.clients?.acceptedClientCount ?? 0)
-        },
-        Metric(
-            .counter, "gridcache_rejected_clients_total",
-            "Redis client connections rejected at the client limit."
-        ) {
-            .count($0.clients?.rejectedClientCount ?? 0)
-        },
-        Metric(
-            .counter, "gridcache_client_backlog_overflows_total",
-            "Clients disconnected because their unread replies exceeded resp.max_backlog_mb."
-        ) { .count($0.clients?.backlogOverflowCount ?? 0) },
-        Metric(.counter, "gridcache_commands_total", "Redis commands processed, including failed ones.") {
-            .count($0.clients?.commandCount ?? 0)
-        },
-        Metric(.counter, "gridcache_client_received_bytes_total", "Bytes received from Redis clients.") {
-            .count($0.clients?.receivedByteCount ?? 0)
-        },
-        Metric(.counter, "gridcache_client_sent_bytes_total", "Bytes sent to Redis clients.") {
-            .count($0.clients?.sentByteCount ?? 0)
-        },
-    ]
-
-    private static let http = [
-        Metric(.counter, "gridcache_http_responses_total", by: "code", "HTTP responses sent.") {
-            snapshot in
-            HTTPResponse.Status.allCases.compactMap { status in
-                snapshot.http.responseCounts[status].map { ("\(status.rawValue)", .count($0)) }
-            }
-        },
-        Metric(
-            .histogram, "gridcache_http_response_duration_seconds",
-            "Time from the end of an HTTP request to its response."
-        ) { .histogram($0.http.times) },
-        Metric(
-            .counter, "gridcache_http_cut_connections_total",
-            "HTTP connections closed for being too slow."
-        ) { .count($0.cutConnectionCount) },
-    ]
-
-    private static let process = [
-        Metric(.gauge, "gridcache_build_info", by: "version", "Always 1; the label holds the version.") {
-            [($0.version, .count(1))]
-        },
-        Metric(
-            .counter, "gridcache_dropped_log_lines_total",
-            "Log lines dropped because standard error was not read fast enough."
-        ) { .count($0.program.droppedLogLineCount) },
-        Metric(
-            .gauge, "gridcache_certificate_expiry_timestamp_seconds", by: "port",
-            "Unix time at which the certificate in use on a port (peer, resp or http3), or an issuer, expires."
-        ) { $0.program.certificateExpiries.map { ($0.port, .count($0.time.milliseconds / 1_000)) } },
-        Metric(
-            .gauge, "process_start_time_seconds", "Start time of the process in seconds since the Unix epoch."
-        ) {
-            .seconds(.milliseconds($0.startedAt.milliseconds))
-        },
-        Metric(
-            .gauge, "gridcache_longest_stall_seconds",
-            "Longest time in the last one to two minutes for which a thread did not return to its event loop.",
-            labels: ["thread"]
-        ) { snapshot in
-            snapshot.stalls.map { Sample(labels: [("thread", $0.thread)], value: .seconds($0.duration)) }
-        },
-        Metric(
-            .counter, "process_cpu_seconds_total", "User and system CPU time of the process."
-        ) {
-            .seconds($0.process.userTime + $0.process.systemTime)
-        },
-        Metric(.gauge, "process_resident_memory_bytes", "Resident memory of the process.") {
-            .count($0.process.residentByteCount)
-        },
-    ]
 }
 
 extension Histogram {

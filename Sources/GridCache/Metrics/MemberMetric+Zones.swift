@@ -1,13 +1,11 @@
-private import GridCache
-
-extension Metric {
+extension MemberMetric {
     /// They have no series while all members are in one zone.
     static let zones = [
         byZone(.gauge, "gridcache_zone_members", "Members in a zone.") { .count($0.memberCount) },
         byZone(
             .gauge, "gridcache_zone_round_trip_seconds",
             "Shortest round trip from this node to a member of a zone."
-        ) { $0.roundTrip.map(Value.seconds) },
+        ) { $0.roundTrip.map(MetricValue.seconds) },
         byZone(
             .counter, "gridcache_zone_sent_bytes_total",
             "Bytes sent to the members of a zone, after compression, without gossip and transport overhead."
@@ -28,12 +26,14 @@ extension Metric {
 
     /// The label is not `zone`, which service discovery often gives to the scraped node itself.
     private static func byZone(
-        _ kind: Kind, _ name: String, _ help: String, _ value: @escaping @Sendable (ZoneStatistics) -> Value?
-    ) -> Metric {
-        Metric(kind, name, help, labels: ["peer_zone", "cross_zone"]) { snapshot in
+        _ kind: MetricKind, _ name: String, _ help: String,
+        _ value: @escaping @Sendable (ZoneStatistics) -> MetricValue?
+    ) -> MemberMetric {
+        MemberMetric(kind, name, help, labels: ["peer_zone", "cross_zone"]) { snapshot in
             snapshot.cache.zones.compactMap { zone in
                 value(zone).map {
-                    Sample(labels: [("peer_zone", zone.name), ("cross_zone", "\(!zone.isLocal)")], value: $0)
+                    MetricSample(
+                        labels: [("peer_zone", zone.name), ("cross_zone", "\(!zone.isLocal)")], value: $0)
                 }
             }
         }

@@ -1,59 +1,35 @@
-/// A series that `/metrics` tells, or several that differ in their labels.
-///
-/// ``all`` is the one list of them; the answers and the reference are made from it.
-package struct Metric: Sendable {
-    /// What the numbers mean to Prometheus.
-    enum Kind: String {
-        /// Only grows, until the process ends.
-        case counter
-        case gauge
-        case histogram
-    }
-
-    /// One series at one moment.
-    struct Sample: Sendable {
-        let labels: [(name: String, value: String)]
-        let value: Value
-    }
-
-    enum Value: Sendable {
-        /// A number as it is written.
-        case number(String)
-        case histogram(Histogram)
-
-        static func count(_ count: some BinaryInteger) -> Value { .number("\(count)") }
-        static func flag(_ flag: Bool) -> Value { .number(flag ? "1" : "0") }
-        static func seconds(_ duration: Duration) -> Value { .number(duration.secondsText) }
-    }
-
+/// A metric with its series, and how they are read from a `Snapshot`.
+package struct MetricDefinition<Snapshot>: Sendable {
     package let name: String
-    let kind: Kind
+    package let kind: MetricKind
     /// One sentence.
-    let help: String
+    package let help: String
     /// The names of the labels.
-    let labels: [String]
-    let samples: @Sendable (MetricSnapshot) -> [Sample]
+    package let labels: [String]
+    package let samples: @Sendable (Snapshot) -> [MetricSample]
 
     /// One series without labels.
-    init(_ kind: Kind, _ name: String, _ help: String, _ value: @escaping @Sendable (MetricSnapshot) -> Value)
-    {
-        self.init(kind, name, help, labels: []) { [Sample(labels: [], value: value($0))] }
+    package init(
+        _ kind: MetricKind, _ name: String, _ help: String,
+        _ value: @escaping @Sendable (Snapshot) -> MetricValue
+    ) {
+        self.init(kind, name, help, labels: []) { [MetricSample(labels: [], value: value($0))] }
     }
 
     /// A series for each value of a label.
-    init(
-        _ kind: Kind, _ name: String, by label: String, _ help: String,
-        _ values: @escaping @Sendable (MetricSnapshot) -> [(String, Value)]
+    package init(
+        _ kind: MetricKind, _ name: String, by label: String, _ help: String,
+        _ values: @escaping @Sendable (Snapshot) -> [(String, MetricValue)]
     ) {
         self.init(kind, name, help, labels: [label]) { snapshot in
-            values(snapshot).map { Sample(labels: [(label, $0.0)], value: $0.1) }
+            values(snapshot).map { MetricSample(labels: [(label, $0.0)], value: $0.1) }
         }
     }
 
     /// Series that have all of `labels`.
-    init(
-        _ kind: Kind, _ name: String, _ help: String, labels: [String],
-        _ samples: @escaping @Sendable (MetricSnapshot) -> [Sample]
+    package init(
+        _ kind: MetricKind, _ name: String, _ help: String, labels: [String],
+        _ samples: @escaping @Sendable (Snapshot) -> [MetricSample]
     ) {
         self.name = name
         self.kind = kind
@@ -61,11 +37,16 @@ package struct Metric: Sendable {
         self.labels = labels
         self.samples = samples
     }
+
+    /// The same metric, read from a snapshot that contains its own.
+    package func reading<Whole>(_ part: @escaping @Sendable (Whole) -> Snapshot) -> MetricDefinition<Whole> {
+        MetricDefinition<Whole>(kind, name, help, labels: labels) { [samples] in samples(part($0)) }
+    }
 }
 
 extension Duration {
     /// The seconds as a decimal fraction.
-    var secondsText: String {
+    package var secondsText: String {
         let (seconds, attoseconds) = components
         let nanoseconds = String(1_000_000_000 + attoseconds / 1_000_000_000).dropFirst()
         guard let last = nanoseconds.lastIndex(where: { $0 != "0" }) else { return "\(seconds)" }

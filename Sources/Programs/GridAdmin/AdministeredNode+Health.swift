@@ -1,11 +1,10 @@
 private import GridCache
-private import GridCommands
 private import GridDeterminism
 private import GridDriver
+private import GridMonitoring
 private import GridNode
 private import GridReplication
 private import GridRuntime
-private import GridSidecar
 private import GridSnapshot
 
 extension AdministeredNode {

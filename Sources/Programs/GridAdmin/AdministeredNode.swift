@@ -1,19 +1,19 @@
 package import GridCache
 package import GridDriver
-package import GridSidecar
+package import GridMonitoring
 
 /// The node that the HTTP port tells about.
 package struct AdministeredNode: Sendable {
     let cache: GridCache
     let driver: NodeDriver
     /// The port for Redis clients; `nil` when there is none.
-    let clients: RESPServer?
+    let clients: (any ClientPort)?
     let version: String
     let controls: ProgramControls
     let programStatistics: @Sendable () -> ProgramStatistics
 
     package init(
-        cache: GridCache, driver: NodeDriver, clients: RESPServer?, version: String,
+        cache: GridCache, driver: NodeDriver, clients: (any ClientPort)?, version: String,
         controls: ProgramControls,
         programStatistics: @escaping @Sendable () -> ProgramStatistics = { ProgramStatistics() }
     ) {

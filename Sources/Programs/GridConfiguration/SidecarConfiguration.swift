@@ -144,24 +144,13 @@ extension SidecarConfiguration {
 
     /// What is logged, and in which form.
     package struct Log: Hashable, Sendable {
-        /// The least important messages that are written.
-        package enum Level: String, Hashable, Sendable, CaseIterable, Comparable {
-            case debug, info, warn, error
-
-            /// Whether `left` is less important.
-            package static func < (left: Level, right: Level) -> Bool {
-                guard let first = allCases.firstIndex(of: left), let second = allCases.firstIndex(of: right)
-                else { preconditionFailure("a level is among all levels") }
-                return first < second
-            }
-        }
-
         /// How a message is written.
         package enum Format: Hashable, Sendable {
             case text, json
         }
 
-        package var level = Level.info
+        /// The least important messages that are written.
+        package var level = LogLevel.info
         package var format = Format.text
     }
 

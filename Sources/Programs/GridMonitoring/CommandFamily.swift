@@ -6,16 +6,6 @@ package enum CommandFamily: String, CaseIterable, Sendable {
     /// Commands about the connection or the server, some of which wait on purpose.
     case other
 
-    init(of command: CommandSpecification) {
-        let topics: [(CommandTopics, CommandFamily)] = [
-            (.string, .string), (.bitmap, .string), (.hash, .hash), (.set, .set), (.list, .list),
-            (.sortedSet, .sortedSet), (.scripting, .script), (.transaction, .transaction),
-            (.keyspace, .keyspace),
-        ]
-        self =
-            topics.first { command.topics.contains($0.0) }?.1
-            ?? (command.flags.contains(.ofChannels) ? .pubsub : .other)
-    }
 }
 
 /// Why a command was answered with an error.
@@ -27,7 +17,7 @@ package enum ErrorCause: String, CaseIterable, Sendable {
     case request
 
     /// `kind` is the first word of the error.
-    init(kind: String) {
+    package init(kind: String) {
         self =
             switch kind {
             case "TIMEOUT", "TRYAGAIN": .timeout

@@ -21,7 +21,7 @@ private import Synchronization
 ///     …
 ///     server.stopAccepting()
 ///     node.stop()                                     // ends the connections
-package final class RESPServer: Sendable {
+package final class RESPServer: ClientPort {
     /// One of the places where clients connect.
     private struct Entrance: Sendable {
         let dialect: ClientDialect
@@ -99,7 +99,7 @@ package final class RESPServer: Sendable {
     package var redirectsClients: Bool { configuration.session.isCluster || sentinelListener != nil }
 
     /// `nil` before the start.
-    package var recorder: TrafficRecorder? { started.withLock { $0 }?.facilities.recorder }
+    package var traffic: (any TrafficSource)? { started.withLock { $0 }?.facilities.recorder }
 
     /// What happened at the port; from any thread.
     package var statistics: ServerStatistics { counters.statistics }

@@ -258,7 +258,7 @@ struct Daemon {
         let controls = ProgramControls(
             logLevel: { log.level.rawValue },
             setLogLevel: { name in
-                guard let level = EventLog.Level(rawValue: name) else { return false }
+                guard let level = LogLevel(rawValue: name) else { return false }
                 log.level = level
                 return true
             },

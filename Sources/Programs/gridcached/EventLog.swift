@@ -8,14 +8,12 @@ import GridRuntime
 ///
 /// The name of an event and of its fields stay the same from version to version, so that programs can look for them.
 final class EventLog: EventSink {
-    typealias Level = SidecarConfiguration.Log.Level
-
     /// How much may wait for a slow reader: several thousand lines.
     private static let bufferByteCount = 1 << 20
     /// How long the end of the program waits for a slow reader.
     private static let flushTimeout = Duration.seconds(2)
 
-    private let leastLevel: Locked<Level>
+    private let leastLevel: Locked<LogLevel>
     private let format: SidecarConfiguration.Log.Format
     private let writer: LogWriter
 
@@ -34,7 +32,7 @@ final class EventLog: EventSink {
     }
 
     /// The least important events that are written.
-    var level: Level {
+    var level: LogLevel {
         get { leastLevel.withLock { $0 } }
         set { leastLevel.withLock { $0 = newValue } }
     }

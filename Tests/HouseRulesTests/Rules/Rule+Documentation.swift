@@ -41,7 +41,8 @@ extension Rule {
 
     static let events = Rule(
         "Every event that gridcached logs is explained",
-        in: .swift(in: "Sources/Programs/gridcached", "Sources/Programs/GridAdmin/Logging"),
+        in: .swift(
+            in: "Sources/Programs/gridcached", "Sources/Programs/GridAdmin", "Sources/Runtime/GridDriver"),
         instead: "add it to the table of events in RunningTheSidecar.md"
     ) { file, repository in
         let page = repository["Sources/GridCache/GridCache.docc/RunningTheSidecar.md"]?.text ?? ""

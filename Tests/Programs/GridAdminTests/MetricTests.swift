@@ -1,8 +1,8 @@
 import Foundation
 import GridCache
 import GridCacheTesting
-import GridCommands
 import GridDeterminism
+import GridMonitoring
 import GridRuntime
 import Testing
 
@@ -18,8 +18,8 @@ struct MetricTests {
         http.responseCounts = [.ok: 3, .notFound: 1]
         http.times.add(.milliseconds(3))
         return MetricSnapshot(
-            version: "0.1", startedAt: WallTime(milliseconds: 1_500), members: cluster[0].cache.members,
-            cache: cluster[0].cache.statistics, clients: nil, http: http, cutConnectionCount: 0,
+            version: "0.1", startedAt: WallTime(milliseconds: 1_500),
+            member: MemberSnapshot(of: cluster[0].cache), clients: nil, http: http, cutConnectionCount: 0,
             process: .current)
     }
 

@@ -1,6 +1,5 @@
 import GridConfiguration
 import GridDeterminism
-import GridDriver
 import GridIdentity
 import GridLink
 import GridMembership
@@ -10,6 +9,7 @@ import GridTransport
 import Testing
 
 @testable import GridAdmin
+@testable import GridDriver
 @testable import gridcached
 
 @Suite("Lines of the log")

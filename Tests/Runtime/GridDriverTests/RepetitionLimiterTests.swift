@@ -1,7 +1,7 @@
 import GridDeterminism
 import Testing
 
-@testable import GridAdmin
+@testable import GridDriver
 
 @Suite("Repeated lines of the log")
 struct RepetitionLimiterTests {

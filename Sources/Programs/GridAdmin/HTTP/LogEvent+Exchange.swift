@@ -1,5 +1,6 @@
-import GridConfiguration
 import GridDeterminism
+package import GridDriver
+import GridIdentity
 import GridReplication
 
 extension LogEvent {
@@ -12,8 +13,4 @@ extension LogEvent {
         self = event
     }
 
-    /// The line with the trace that it belongs to.
-    func with(_ trace: TraceContext) -> LogEvent {
-        with("trace_id", trace.traceID).with("parent_id", trace.parentID)
-    }
 }

@@ -1,4 +1,4 @@
-private import GridCommands
+private import GridMonitoring
 
 extension Metric {
     /// Every series is there from the start, so that `rate` sees a first error.
@@ -15,10 +15,10 @@ extension Metric {
             .counter, "gridcache_command_errors_total", "Error replies to Redis and memcached commands.",
             labels: ["family", "cause"]
         ) { snapshot in
-            CommandFamily.allCases.flatMap { family -> [Sample] in
+            CommandFamily.allCases.flatMap { family -> [MetricSample] in
                 guard let counts = snapshot.families[family]?.errorCounts else { return [] }
                 return ErrorCause.allCases.map {
-                    Sample(
+                    MetricSample(
                         labels: [("family", family.rawValue), ("cause", $0.rawValue)],
                         value: .count(counts[$0] ?? 0))
                 }

@@ -1,9 +1,8 @@
 import GridCache
 import GridDeterminism
 import GridDriver
+import GridMonitoring
 import GridRuntime
-import GridSidecar
-import GridSnapshot
 
 /// Where the numbers come from that `/metrics` tells, and that are sent to a collector.
 struct MetricSource: Sendable {
@@ -15,12 +14,11 @@ struct MetricSource: Sendable {
 
     var snapshot: MetricSnapshot {
         MetricSnapshot(
-            version: node.version, startedAt: startedAt, members: node.cache.members,
-            cache: node.cache.statistics, clients: node.clients?.statistics,
+            version: node.version, startedAt: startedAt, member: MemberSnapshot(of: node.cache),
+            clients: node.clients?.statistics,
             http: counters?.statistics ?? HTTPStatistics(),
             cutConnectionCount: server?.cutConnectionCount ?? 0,
             process: .current, program: node.programStatistics(),
-            snapshots: node.cache.snapshots.service?.statistics ?? SnapshotStatistics(),
             stalls: node.driver.longestStalls, families: node.clients?.families ?? [:])
     }
 }

@@ -13,7 +13,7 @@ package enum MetricsText {
         }
     }
 
-    private static func append(_ sample: Metric.Sample, of metric: Metric, to text: inout String) {
+    private static func append(_ sample: MetricSample, of metric: Metric, to text: inout String) {
         switch sample.value {
         case .number(let number):
             text += line(metric.name, sample.labels, number)

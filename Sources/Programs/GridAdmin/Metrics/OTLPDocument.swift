@@ -58,7 +58,7 @@ struct OTLPDocument {
         ])
     }
 
-    private func document(of sample: Metric.Sample) -> DocumentValue {
+    private func document(of sample: MetricSample) -> DocumentValue {
         let frame: [DocumentValue.Field] = [
             .init("attributes", Self.attributes(sample.labels)),
             .init("startTimeUnixNano", Self.nanoseconds(snapshot.startedAt)),
@@ -67,7 +67,7 @@ struct OTLPDocument {
         return .map(frame + Self.fields(of: sample.value))
     }
 
-    private static func fields(of value: Metric.Value) -> [DocumentValue.Field] {
+    private static func fields(of value: MetricValue) -> [DocumentValue.Field] {
         switch value {
         case .number(let number):
             return [

@@ -1,10 +1,10 @@
 import GridCache
-import GridCommands
 import GridDeterminism
 import GridDocument
 import GridDriver
 import GridIdentity
 import GridMembership
+import GridMonitoring
 import GridNode
 import GridReplication
 import GridRuntime

@@ -1,8 +1,8 @@
 import GridCache
 import GridDocument
 import GridIdentity
+import GridMonitoring
 import GridRuntime
-import GridSidecar
 import GridStore
 
 /// What `/v1/stats` tells: what the node holds and has done since it started.

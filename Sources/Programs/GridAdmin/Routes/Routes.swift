@@ -1,9 +1,9 @@
 import GridCache
 import GridDeterminism
 import GridDriver
+import GridMonitoring
 import GridNode
 import GridRuntime
-import GridSidecar
 import GridStore
 
 /// Finds the answer to each request.
@@ -42,7 +42,7 @@ struct Routes: Sendable {
         if path == "/v1/changes" { return await changes.response(to: request) }
         if path == SnapshotRoute.path { return await SnapshotRoute(cache: node.cache).response(to: request) }
         if path == TraceRoute.path {
-            return TraceRoute(recorder: node.clients?.recorder, memberName: node.cache.memberName).response(
+            return TraceRoute(recorder: node.clients?.traffic, memberName: node.cache.memberName).response(
                 to: request)
         }
         if ControlRoute.paths.contains(path) {

@@ -1,5 +1,5 @@
-import GridCommands
 import GridDeterminism
+import GridMonitoring
 import GridRuntime
 
 /// A recording of the clients' requests at `/v1/trace`: `PUT` begins it, `POST` fetches its rows, and `DELETE` fetches the last ones.
@@ -7,7 +7,7 @@ struct TraceRoute {
     static let path: Substring = "/v1/trace"
 
     /// `nil` for a node without clients.
-    let recorder: TrafficRecorder?
+    let recorder: (any TrafficSource)?
     let memberName: String
 
     func response(to request: HTTPRequest) -> HTTPResponse {

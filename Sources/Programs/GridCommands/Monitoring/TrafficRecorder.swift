@@ -11,16 +11,7 @@ import GridVersioning
 /// Takes down what clients do to a sample of the keys, without keys or values, until somebody fetches it; from any thread.
 ///
 /// Each row has the columns of ``GridTraces/TraceDecoder/recordingHeader``.
-package final class TrafficRecorder: Sendable {
-    package enum Batch: Sendable {
-        /// All rows up to a time.
-        case rows([UInt8], until: WallTime)
-        /// They came faster than they were fetched, and the recording has ended.
-        case overrun
-        /// There is no recording with this salt.
-        case unknown
-    }
-
+package final class TrafficRecorder: TrafficSource {
     private struct Recording {
         /// Makes the hashes of keys useless to whoever lacks it, and names the recording.
         let salt: [UInt8]
@@ -44,7 +35,6 @@ package final class TrafficRecorder: Sendable {
 
     var isRecording: Bool { supervision[.recording] }
 
-    /// Returns `false` while another recording goes on.
     package func begin(salt: [UInt8], partsPerMillion: Int, at now: WallTime) -> Bool {
         recording.withLock { recording in
             if let recording, recording.salt != salt, now < recording.fetchedAt + Self.patience {
@@ -56,8 +46,7 @@ package final class TrafficRecorder: Sendable {
         }
     }
 
-    /// Hands out what was taken down since the last call; `ends` the recording if it is to.
-    package func fetch(salt: [UInt8], ends: Bool, at now: WallTime) -> Batch {
+    package func fetch(salt: [UInt8], ends: Bool, at now: WallTime) -> TrafficBatch {
         recording.withLock { recording in
             guard recording?.salt == salt, let rows = recording?.rows else { return .unknown }
             recording?.rows = []

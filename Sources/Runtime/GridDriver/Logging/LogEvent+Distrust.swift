@@ -1,4 +1,3 @@
-import GridConfiguration
 import GridIdentity
 import GridTLS
 import GridTransport

@@ -1,4 +1,3 @@
-import GridConfiguration
 import GridTransport
 
 extension LogEvent {

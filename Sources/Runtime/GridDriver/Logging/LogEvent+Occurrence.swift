@@ -1,11 +1,8 @@
-import GridConfiguration
 import GridDeterminism
-import GridDriver
 package import GridIdentity
 import GridLink
 package import GridMembership
 import GridNode
-import GridSidecar
 import GridTransport
 
 extension LogEvent {
@@ -95,25 +92,6 @@ extension LogEvent {
         )
     }
 
-    /// The line for something at the port for Redis clients.
-    init(_ occurrence: ServerOccurrence) {
-        switch occurrence {
-        case .crossProtocolRequest(let remoteAddress):
-            self = LogEvent(.warn, "resp.http_refused").with("remote", remoteAddress).with(
-                "reason",
-                "received POST or Host: instead of a command; possibly a cross-protocol attack "
-                    + "from a web page"
-            )
-        case .clientNotAccepted(let failure):
-            self = LogEvent(.error, "resp.client_not_accepted").with("reason", failure)
-        case .backlogOverflow(let remoteAddress, let limitInBytes):
-            self = LogEvent(.warn, "resp.backlog_overflow").with("remote", remoteAddress)
-                .with("limit_mb", limitInBytes >> 20)
-                .with(
-                    "reason", "disconnected a client that does not read its replies; see resp.max_backlog_mb")
-        }
-    }
-
     /// What an occurrence has in common with those that are not worth a line each, or `nil` when all of them are.
     static func repeatedKind(of occurrence: NodeOccurrence) -> String? {
         switch occurrence {
@@ -140,15 +118,6 @@ extension LogEvent {
         case .started, .clockCorrected, .keptOut, .ready, .changed, .traced, .unfinished, .lacksCopies,
             .uncompared, .snapshot, .failed:
             return nil
-        }
-    }
-
-    /// What an occurrence at the port for Redis clients has in common with others.
-    static func repeatedKind(of occurrence: ServerOccurrence) -> String {
-        switch occurrence {
-        case .crossProtocolRequest: "http"
-        case .clientNotAccepted: "client not accepted"
-        case .backlogOverflow: "backlog overflow"
         }
     }
 
@@ -238,7 +207,7 @@ extension LogEvent {
     }
 
     private init(_ change: MemberChange) {
-        let level: SidecarConfiguration.Log.Level =
+        let level: LogLevel =
             switch change {
             case .contested: .error
             case .suspected, .died, .renewed: .warn

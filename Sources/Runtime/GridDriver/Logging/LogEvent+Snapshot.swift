@@ -1,4 +1,3 @@
-import GridConfiguration
 import GridDeterminism
 import GridSnapshot
 

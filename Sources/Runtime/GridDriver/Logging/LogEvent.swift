@@ -1,7 +1,5 @@
-package import GridConfiguration
-package import GridDeterminism
-import GridDocument
-import GridRuntime
+package import GridIdentity
+package import GridReplication
 
 /// Something worth a line in the log.
 package struct LogEvent: Hashable, Sendable {
@@ -12,13 +10,13 @@ package struct LogEvent: Hashable, Sendable {
         case number(digits: String)
     }
 
-    package let level: SidecarConfiguration.Log.Level
+    package let level: LogLevel
     /// What happened, as `subject.verb`.
     package let name: String
     /// The particulars, in the order in which they are written.
     package private(set) var fields: [(name: String, value: Value)] = []
 
-    package init(_ level: SidecarConfiguration.Log.Level, _ name: String) {
+    package init(_ level: LogLevel, _ name: String) {
         self.level = level
         self.name = name
     }
@@ -32,32 +30,15 @@ package struct LogEvent: Hashable, Sendable {
         with(name, .number(digits: number.description))
     }
 
+    /// The line with the trace that it belongs to.
+    package func with(_ trace: TraceContext) -> LogEvent {
+        with("trace_id", trace.traceID).with("parent_id", trace.parentID)
+    }
+
     private func with(_ name: String, _ value: Value) -> LogEvent {
         var copy = self
         copy.fields.append((name, value))
         return copy
-    }
-
-    /// The event as a line for people: `2026-01-31T12:00:00.000Z info node.ready members=3`.
-    package func text(at time: WallTime) -> String {
-        fields.reduce("\(time.timestamp) \(level.rawValue) \(name)") { line, field in
-            switch field.value {
-            case .number(let digits): line + " \(field.name)=\(digits)"
-            case .text(let text): line + " \(field.name)=\(text.isPlain ? text : JSONText.quoted(text))"
-            }
-        }
-    }
-
-    /// The event as a line for programs: one JSON object.
-    package func json(at time: WallTime) -> String {
-        let start =
-            #"{"time":"\#(time.timestamp)","level":"\#(level.rawValue)","event":\#(JSONText.quoted(name))"#
-        return fields.reduce(start) { line, field in
-            switch field.value {
-            case .number(let digits): line + ",\(JSONText.quoted(field.name)):\(digits)"
-            case .text(let text): line + ",\(JSONText.quoted(field.name)):\(JSONText.quoted(text))"
-            }
-        } + "}"
     }
 
     package static func == (left: LogEvent, right: LogEvent) -> Bool {
@@ -67,15 +48,5 @@ package struct LogEvent: Hashable, Sendable {
 
     package func hash(into hasher: inout Hasher) {
         hasher.combine(name)
-    }
-}
-
-extension String {
-    /// Whether the text can stand in a line without quotation marks.
-    fileprivate var isPlain: Bool {
-        !isEmpty
-            && utf8.allSatisfy {
-                $0 > 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "=") && $0 != 0x7F
-            }
     }
 }

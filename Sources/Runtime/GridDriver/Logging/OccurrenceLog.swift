@@ -1,18 +1,15 @@
 import GridCollections
-package import GridConfiguration
-package import GridDriver
 import GridRuntime
-package import GridSidecar
 
 /// Where events go.
 package protocol EventSink: Sendable {
     /// The least important events that are written.
-    var level: SidecarConfiguration.Log.Level { get }
+    var level: LogLevel { get }
 
     func write(_ event: LogEvent)
 }
 
-/// Writes what the node and the server for Redis clients report to the log, from any of its threads, leaving out what repeats itself.
+/// Writes what a node reports to the log, from any of its threads, and suppresses repetitions.
 package final class OccurrenceLog: Sendable {
     private let log: any EventSink
     private let clock = SystemClock()
@@ -33,11 +30,8 @@ package final class OccurrenceLog: Sendable {
         }
     }
 
-    package func write(_ occurrence: ServerOccurrence) {
-        write(LogEvent(occurrence), repeating: LogEvent.repeatedKind(of: occurrence))
-    }
-
-    private func write(_ event: LogEvent, repeating kind: String) {
+    /// Writes `event` unless another of its `kind` was written recently.
+    package func write(_ event: LogEvent, repeating kind: String) {
         guard let suppressed = limiter.withLock({ $0.admit(kind, at: clock.monotonic) }) else { return }
         log.write(suppressed > 0 ? event.with("suppressed", suppressed) : event)
     }

@@ -1,0 +1,17 @@
+package import GridSnapshot
+
+/// What the metrics of a member are read from, as of one moment.
+package struct MemberSnapshot: Sendable {
+    package var members: [GridCache.Member]
+    package var cache: GridCache.Statistics
+    package var snapshots: SnapshotStatistics
+
+    package init(of cache: GridCache) {
+        members = cache.members
+        self.cache = cache.statistics
+        snapshots = cache.snapshots.service?.statistics ?? SnapshotStatistics()
+    }
+}
+
+/// A metric that every member has, embedded or not.
+package typealias MemberMetric = MetricDefinition<MemberSnapshot>

@@ -1,0 +1,39 @@
+import GridDriver
+import GridIdentity
+import GridSidecar
+
+extension LogEvent {
+    /// The line for something at the port for Redis clients.
+    init(_ occurrence: ServerOccurrence) {
+        switch occurrence {
+        case .crossProtocolRequest(let remoteAddress):
+            self = LogEvent(.warn, "resp.http_refused").with("remote", remoteAddress).with(
+                "reason",
+                "received POST or Host: instead of a command; possibly a cross-protocol attack "
+                    + "from a web page"
+            )
+        case .clientNotAccepted(let failure):
+            self = LogEvent(.error, "resp.client_not_accepted").with("reason", failure)
+        case .backlogOverflow(let remoteAddress, let limitInBytes):
+            self = LogEvent(.warn, "resp.backlog_overflow").with("remote", remoteAddress)
+                .with("limit_mb", limitInBytes >> 20)
+                .with(
+                    "reason", "disconnected a client that does not read its replies; see resp.max_backlog_mb")
+        }
+    }
+
+    /// What an occurrence at the port for Redis clients has in common with others.
+    static func repeatedKind(of occurrence: ServerOccurrence) -> String {
+        switch occurrence {
+        case .crossProtocolRequest: "http"
+        case .clientNotAccepted: "client not accepted"
+        case .backlogOverflow: "backlog overflow"
+        }
+    }
+}
+
+extension OccurrenceLog {
+    func write(_ occurrence: ServerOccurrence) {
+        write(LogEvent(occurrence), repeating: LogEvent.repeatedKind(of: occurrence))
+    }
+}
