@@ -34,7 +34,7 @@ func tests(_ layer: String, _ name: String, _ dependencies: [Target.Dependency])
         swiftSettings: strict)
 }
 
-/// For what can be left out of a build together with the libraries that it needs. Homebrew's ngtcp2 lacks GnuTLS.
+/// For what can be left out of a build together with the libraries that it needs; Homebrew's ngtcp2 lacks GnuTLS.
 let withQUIC: TargetDependencyCondition? = .when(platforms: [.linux], traits: ["QUIC"])
 let quic: Target.Dependency = .target(name: "GridQUIC", condition: withQUIC)
 
@@ -77,19 +77,24 @@ let core: [Target] = [
 /// Snapshots: their format and protocol, which touch no operating system, and the places where they are kept.
 let snapshots: [Target] = [
     module(
+        "Sources/Snapshots", "GridSnapshotFormat",
+        [
+            "GridCollections", "GridDeterminism", "GridIdentity", "GridLink", "GridReplication", "GridStore",
+            "GridVersioning", "GridWire",
+        ], [lifetimes]),
+    module(
         "Sources/Snapshots", "GridSnapshot",
         [
             "GridCollections", "GridDeterminism", "GridIdentity", "GridLink", "GridNode", "GridReplication",
-            "GridStore",
-            "GridVersioning", "GridWire",
+            "GridSnapshotFormat", "GridStore", "GridVersioning", "GridWire",
         ], [lifetimes]),
-    module("Sources/Snapshots", "GridFolder", ["GridCollections", "GridSnapshot"]),
+    module("Sources/Snapshots", "GridFolder", ["GridCollections", "GridSnapshotFormat"]),
     .systemLibrary(
         name: "CExpat", path: "Sources/Snapshots/CExpat", pkgConfig: "expat",
         providers: [.apt(["libexpat1-dev"]), .brew(["expat"])]),
     module(
         "Sources/Snapshots", "GridS3",
-        ["CExpat", "COpenSSL", "GridCollections", "GridHTTPClient", "GridIdentity", "GridSnapshot"]),
+        ["CExpat", "COpenSSL", "GridCollections", "GridHTTPClient", "GridIdentity", "GridSnapshotFormat"]),
 ]
 
 let runtime: [Target] = [
@@ -126,8 +131,8 @@ let runtime: [Target] = [
         "Sources/Runtime", "GridDriver",
         [
             "GridCollections", "GridDeterminism", "GridIdentity", "GridLink", "GridMembership", "GridNode",
-            "GridPlacement", "GridReplication", "GridRuntime", "GridSnapshot", "GridStore", "GridTLS",
-            "GridTransport", "GridVersioning",
+            "GridPlacement", "GridReplication", "GridRuntime", "GridSnapshot", "GridSnapshotFormat",
+            "GridStore", "GridTLS", "GridTransport", "GridVersioning",
         ]),
 ]
 
@@ -137,7 +142,7 @@ let library: [Target] = [
         [
             "GridCollections", "GridDeterminism", "GridDriver", "GridFolder", "GridIdentity", "GridLink",
             "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridRuntime", "GridSnapshot",
-            "GridStore", "GridTLS", "GridTransport", "GridVersioning", quic,
+            "GridSnapshotFormat", "GridStore", "GridTLS", "GridTransport", "GridVersioning", quic,
         ])
 ]
 
@@ -162,8 +167,7 @@ let programs: [Target] = [
         "Sources/Programs", "GridConfiguration",
         [
             "GridCommandLine", "GridDocument", "GridIdentity", "GridLink", "GridMembership", "GridNode",
-            "GridPlacement",
-            "GridReplication", "GridSnapshot", "GridStore",
+            "GridPlacement", "GridReplication", "GridSnapshotFormat", "GridStore",
         ]),
     .systemLibrary(
         name: "CLua", path: "Sources/Programs/CLua", pkgConfig: "lua5.1",
@@ -195,8 +199,8 @@ let programs: [Target] = [
         "Sources/Programs", "GridSidecar",
         [
             "GridCollections", "GridCommands", "GridDeterminism", "GridDriver", "GridIdentity", "GridLink",
-            "GridMembership", "GridMonitoring", "GridNode", "GridReplication", "GridRuntime", "GridSnapshot",
-            "GridStore", "GridTLS", "GridVersioning",
+            "GridMembership", "GridMonitoring", "GridNode", "GridPlacement", "GridReplication", "GridRuntime",
+            "GridSnapshot", "GridStore", "GridTLS", "GridVersioning",
         ], [lifetimes]),
     .systemLibrary(
         name: "CCURL", path: "Sources/Programs/CCURL", pkgConfig: "libcurl",
@@ -222,7 +226,7 @@ let programs: [Target] = [
         [
             "CMicroHTTPD", "GridCache", "GridCollections", "GridDeterminism", "GridDocument", "GridDriver",
             "GridHTTPClient", "GridIdentity", "GridLink", "GridMembership", "GridMonitoring", "GridNode",
-            "GridReplication", "GridRuntime", "GridSnapshot", "GridStore", "GridTLS", "GridTransport",
+            "GridReplication", "GridRuntime", "GridSnapshot", "GridSnapshotFormat", "GridStore",
             .target(name: "GridHTTP3", condition: withQUIC),
         ], resources: dashboardParts.map { .embedInCode("Page/\($0)") }),
     module(
@@ -231,7 +235,7 @@ let programs: [Target] = [
     module(
         "Sources", "GridCacheOperations",
         ["GridAdmin", "GridCache", "GridDriver", "GridIdentity", "GridRuntime"]),
-    module("Sources", "GridCacheS3", ["GridCache", "GridS3", "GridSnapshot"]),
+    module("Sources", "GridCacheS3", ["GridCache", "GridS3", "GridSnapshotFormat"]),
     .executableTarget(
         name: "gridcached",
         dependencies: [
@@ -244,8 +248,8 @@ let programs: [Target] = [
         name: "gridctl",
         dependencies: [
             "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridFolder", "GridGzip", "GridHTTPClient", "GridIdentity", "GridNode", "GridRDB",
-            "GridReplication", "GridRuntime", "GridS3", "GridSnapshot", "GridStore", "GridTLS", "GridTraces",
+            "GridFolder", "GridGzip", "GridHTTPClient", "GridIdentity", "GridRDB", "GridReplication",
+            "GridRuntime", "GridS3", "GridSnapshotFormat", "GridStore", "GridTLS", "GridTraces",
             "GridVersioning", "GridYAML",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),
@@ -291,9 +295,9 @@ let benchmarks: [Target] = [
         name: "gridbench",
         dependencies: [
             "GridAdmin", "GridCache", "GridCollections", "GridCommandLine", "GridCommands", "GridDeterminism",
-            "GridDriver", "GridHTTPClient", "GridIdentity", "GridLink", "GridNode", "GridPlacement",
-            "GridReplication", "GridRuntime", "GridSimulator", "GridStore", "GridTLS", "GridTransport",
-            "GridVersioning", "GridWire", quic,
+            "GridDriver", "GridHTTPClient", "GridIdentity", "GridLink", "GridMembership", "GridNode",
+            "GridPlacement", "GridReplication", "GridRuntime", "GridSimulator", "GridStore", "GridTLS",
+            "GridTransport", "GridVersioning", "GridWire", quic,
         ],
         path: "Benchmarks/gridbench",
         swiftSettings: memorySafe),
@@ -357,13 +361,13 @@ let testing: [Target] = [
             "GridCollections", "GridDeterminism", "GridIdentity", "GridReplication", "GridSnapshot",
             "GridStore", "GridVersioning", "GridWire",
         ]),
-    tests("Snapshots", "GridFolder", ["GridFolder", "GridSnapshot"]),
-    tests("Snapshots", "GridS3", ["GridS3", "GridSnapshot"]),
+    tests("Snapshots", "GridFolder", ["GridFolder", "GridSnapshotFormat"]),
+    tests("Snapshots", "GridS3", ["GridS3", "GridSnapshotFormat"]),
     tests("Runtime", "GridTLS", ["GridDeterminism", "GridIdentity", "GridTLS"]),
     tests(
         "Runtime", "GridRuntime",
         ["GridCollections", "GridDeterminism", "GridIdentity", "GridRuntime", "GridTestSupport"]),
-    tests("Runtime", "GridDriver", ["GridCollections", "GridDriver", "GridReplication"]),
+    tests("Runtime", "GridDriver", ["GridCollections", "GridDeterminism", "GridDriver", "GridReplication"]),
     tests(
         "Runtime", "GridTransport",
         [
@@ -395,31 +399,30 @@ let testing: [Target] = [
     tests(
         "Programs", "GridAdmin",
         [
-            "GridAdmin", "GridCache", "GridCacheTesting", "GridCollections", "GridCommands",
-            "GridDeterminism",
-            "GridDocument", "GridIdentity", "GridNode", "GridReplication", "GridRuntime", "GridTestSupport",
+            "GridAdmin", "GridCache", "GridCacheTesting", "GridCollections", "GridDeterminism",
+            "GridDocument", "GridIdentity", "GridMonitoring", "GridNode", "GridReplication", "GridRuntime",
+            "GridTestSupport",
         ]),
     tests(
         "Programs", "gridcached",
         [
-            "GridAdmin", "GridCacheConfiguration", "GridCollections", "GridCommands", "GridConfiguration",
-            "GridDeterminism", "GridDriver",
-            "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridRuntime", "GridSidecar",
-            "GridStore", "GridTLS",
+            "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCollections", "GridCommands",
+            "GridConfiguration", "GridDeterminism", "GridDriver", "GridIdentity", "GridLink",
+            "GridMembership", "GridNode", "GridRuntime", "GridSidecar", "GridStore", "GridTLS",
             "GridTransport", "GridYAML", "gridcached",
         ]),
     tests(
         "Programs", "gridctl",
         [
-            "GridCommandLine", "GridDeterminism", "GridDocument", "GridIdentity", "GridSnapshot", "GridStore",
-            "GridHTTPClient", "GridRDB", "GridTLS", "GridVersioning", "GridYAML", "gridctl",
+            "GridCommandLine", "GridDeterminism", "GridDocument", "GridHTTPClient", "GridIdentity", "GridRDB",
+            "GridSnapshotFormat", "GridStore", "GridTLS", "GridVersioning", "GridYAML", "gridctl",
         ]),
     .testTarget(
         name: "GridCacheTests",
         dependencies: [
-            "GridCache", "GridCollections", "GridDriver", "GridIdentity", "GridLink", "GridNode",
-            "GridPlacement", "GridReplication", "GridRuntime", "GridStore", "GridTestSupport",
-            "GridVersioning",
+            "GridCache", "GridCollections", "GridDeterminism", "GridDriver", "GridIdentity", "GridLink",
+            "GridNode", "GridPlacement", "GridReplication", "GridRuntime", "GridStore", "GridTestSupport",
+            "GridTransport", "GridVersioning",
         ],
         path: "Tests/GridCacheTests", exclude: ["Fixtures"],
         swiftSettings: strict),
@@ -433,7 +436,8 @@ let testing: [Target] = [
         ],
         path: "Tests/GridCacheOperationsTests", swiftSettings: strict),
     .testTarget(
-        name: "GridCacheTestingTests", dependencies: ["GridCache", "GridCacheTesting"],
+        name: "GridCacheTestingTests",
+        dependencies: ["GridCache", "GridCacheTesting", "GridNode", "GridStore", "GridVersioning"],
         path: "Tests/GridCacheTestingTests", swiftSettings: strict),
     .testTarget(
         name: "SimulationTests",

@@ -1,6 +1,6 @@
 public import GridCache
 private import GridS3
-private import GridSnapshot
+private import GridSnapshotFormat
 
 extension SnapshotOptions.BucketClient {
     /// Keeps snapshots in Amazon S3, or at any server that speaks its protocol.

@@ -4,6 +4,7 @@ internal import GridNode
 internal import GridReplication
 internal import GridRuntime
 internal import GridSnapshot
+internal import GridSnapshotFormat
 
 extension NodeDriver: NodeHost {
     package var clock: MemberClock { .system }

@@ -11,9 +11,9 @@ package struct Histogram: Hashable, Sendable {
         }
     }
 
-    private(set) var buckets: [Bucket]
-    private(set) var count: UInt64 = 0
-    private(set) var sum = Duration.zero
+    package private(set) var buckets: [Bucket]
+    package private(set) var count: UInt64 = 0
+    package private(set) var sum = Duration.zero
 
     /// Makes an empty histogram.
     ///

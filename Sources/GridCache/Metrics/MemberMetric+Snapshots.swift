@@ -1,5 +1,6 @@
 private import GridDeterminism
 private import GridSnapshot
+internal import GridSnapshotFormat
 
 // The rows of the table about snapshots.
 

@@ -1,4 +1,5 @@
 package import GridSnapshot
+internal import GridSnapshotFormat
 
 /// The snapshots of a member; see <doc:Snapshots>.
 public struct CacheSnapshots: Sendable {

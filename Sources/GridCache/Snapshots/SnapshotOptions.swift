@@ -1,5 +1,6 @@
 internal import GridFolder
-package import GridSnapshot
+internal import GridSnapshot
+package import GridSnapshotFormat
 
 /// Where and when a cluster saves its entries, so that it starts warm after all members have stopped.
 ///

@@ -4,6 +4,7 @@ private import GridDeterminism
 package import GridDriver
 package import GridIdentity
 private import GridLink
+package import GridMonitoring
 private import GridNode
 private import GridReplication
 package import GridRuntime

@@ -1,5 +1,7 @@
 import GridAdmin
 import GridConfiguration
+import GridDriver
+import GridIdentity
 import GridRuntime
 
 /// How many clients the descriptors of the process suffice for.

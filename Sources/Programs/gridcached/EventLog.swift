@@ -2,6 +2,8 @@ import GridAdmin
 import GridCollections
 import GridConfiguration
 import GridDeterminism
+import GridDriver
+import GridIdentity
 import GridRuntime
 
 /// Writes what happens to standard error, one line for each event, without blocking the caller.

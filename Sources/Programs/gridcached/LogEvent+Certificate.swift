@@ -1,6 +1,8 @@
 import GridAdmin
 import GridConfiguration
 import GridDeterminism
+import GridDriver
+import GridIdentity
 import GridRuntime
 
 extension LogEvent {

@@ -1,5 +1,7 @@
 import GridAdmin
 import GridConfiguration
+import GridDriver
+import GridIdentity
 import GridMembership
 import GridRuntime
 

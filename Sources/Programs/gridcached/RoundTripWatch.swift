@@ -2,6 +2,8 @@ import GridAdmin
 import GridConfiguration
 import GridDeterminism
 import GridDocument
+import GridDriver
+import GridIdentity
 import GridMembership
 import GridNode
 

@@ -2,7 +2,7 @@ import GridCollections
 import GridDeterminism
 import GridDocument
 import GridIdentity
-import GridSnapshot
+import GridSnapshotFormat
 import GridStore
 import GridVersioning
 

@@ -3,10 +3,10 @@ import GridDeterminism
 import GridDocument
 import GridFolder
 import GridIdentity
-import GridNode
+import GridReplication
 import GridRuntime
 import GridS3
-import GridSnapshot
+import GridSnapshotFormat
 
 /// Looks at the snapshots in a folder or a bucket, without a node.
 struct SnapshotCommand {

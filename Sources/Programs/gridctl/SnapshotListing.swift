@@ -1,7 +1,7 @@
 import GridDeterminism
 import GridDocument
 import GridRuntime
-import GridSnapshot
+import GridSnapshotFormat
 
 /// The snapshots of all clusters in a folder or a bucket, and what a restore and the retention make of each.
 struct SnapshotListing {

@@ -1,6 +1,7 @@
 package import GridIdentity
 package import GridNode
-package import GridSnapshot
+import GridSnapshot
+package import GridSnapshotFormat
 package import GridStore
 package import GridTransport
 

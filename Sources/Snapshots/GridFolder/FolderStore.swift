@@ -1,5 +1,5 @@
 private import GridCollections
-package import GridSnapshot
+package import GridSnapshotFormat
 
 #if canImport(Glibc)
     import Glibc

@@ -1,4 +1,4 @@
-import GridSnapshot
+import GridSnapshotFormat
 
 #if canImport(Glibc)
     private import Glibc

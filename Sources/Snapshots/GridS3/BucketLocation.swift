@@ -1,4 +1,4 @@
-import GridSnapshot
+import GridSnapshotFormat
 
 /// Where the requests for a bucket go, and the region that they are signed for.
 struct BucketLocation: Hashable, Sendable {

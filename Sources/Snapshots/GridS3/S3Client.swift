@@ -1,6 +1,6 @@
 private import GridCollections
 private import GridHTTPClient
-import GridSnapshot
+import GridSnapshotFormat
 
 #if canImport(Glibc)
     private import Glibc

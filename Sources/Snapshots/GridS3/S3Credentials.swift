@@ -1,4 +1,4 @@
-import GridSnapshot
+import GridSnapshotFormat
 
 /// An access key, with its session token if it is temporary.
 struct S3Credentials: Hashable, Sendable {

@@ -1,5 +1,5 @@
 private import GridIdentity
-package import GridSnapshot
+package import GridSnapshotFormat
 
 /// Objects in a bucket of S3, or of a server that speaks its protocol.
 ///

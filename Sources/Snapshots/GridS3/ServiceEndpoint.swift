@@ -1,4 +1,4 @@
-import GridSnapshot
+import GridSnapshotFormat
 
 /// The URL of an AWS service, or of a server that stands in for it.
 struct ServiceEndpoint: Hashable, Sendable {

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSnapshotFormat
 import GridVersioning
 
 /// A snapshot that has entries which the members have no room for; they record which keys change after it.

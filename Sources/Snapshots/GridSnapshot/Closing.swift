@@ -1,6 +1,7 @@
 import GridDeterminism
 private import GridIdentity
 import GridNode
+import GridSnapshotFormat
 private import GridStore
 
 /// What a member does that was told to end: if all were, they stop taking writes together and save instead of handing off.

@@ -2,6 +2,8 @@ private import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridNode
+import GridReplication
+import GridSnapshotFormat
 private import GridVersioning
 
 /// Which snapshot a member's entries come from, and which one has entries that they lack.

@@ -2,6 +2,7 @@ private import GridDeterminism
 private import GridIdentity
 private import GridLink
 import GridNode
+import GridSnapshotFormat
 private import GridStore
 private import GridVersioning
 

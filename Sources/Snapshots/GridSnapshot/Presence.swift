@@ -3,6 +3,7 @@ private import GridDeterminism
 private import GridIdentity
 private import GridLink
 private import GridNode
+import GridSnapshotFormat
 
 /// Keeps a member's entry in the ``MemberDirectory``, finds seeds there, and outdates clean snapshots while the member serves.
 final class Presence: Sendable {

@@ -1,6 +1,7 @@
 import GridDeterminism
 private import GridIdentity
 import GridNode
+import GridSnapshotFormat
 private import GridStore
 private import GridVersioning
 

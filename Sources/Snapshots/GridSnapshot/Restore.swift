@@ -2,6 +2,8 @@ private import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridNode
+import GridReplication
+import GridSnapshotFormat
 private import GridStore
 private import GridVersioning
 

@@ -1,6 +1,8 @@
 import GridDeterminism
 private import GridIdentity
 private import GridNode
+import GridReplication
+import GridSnapshotFormat
 private import GridVersioning
 
 /// Has every host write its share of a snapshot, and then writes the manifest.

@@ -1,6 +1,7 @@
 import GridDeterminism
 private import GridIdentity
 private import GridNode
+import GridSnapshotFormat
 
 /// One caller's wait for a snapshot that begins after its call; all callers that wait together, at whichever members, share one.
 ///

@@ -2,6 +2,7 @@ private import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridNode
+import GridSnapshotFormat
 private import GridStore
 private import GridVersioning
 

@@ -4,6 +4,7 @@ import GridIdentity
 private import GridLink
 import GridNode
 import GridReplication
+import GridSnapshotFormat
 private import GridStore
 private import GridVersioning
 

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSnapshotFormat
 private import GridStore
 private import GridVersioning
 

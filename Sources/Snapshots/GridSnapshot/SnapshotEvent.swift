@@ -1,4 +1,5 @@
 package import GridDeterminism
+package import GridSnapshotFormat
 
 /// Something about snapshots that an operator wants to read.
 package enum SnapshotEvent: Hashable, Sendable {

@@ -3,6 +3,7 @@ package import GridIdentity
 package import GridLink
 package import GridNode
 package import GridReplication
+import GridSnapshotFormat
 
 /// What a ``SnapshotService`` runs on: threads and sockets in production, virtual time in tests.
 package protocol SnapshotHost: Sendable {

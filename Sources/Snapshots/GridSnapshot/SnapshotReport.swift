@@ -1,5 +1,6 @@
 private import GridDeterminism
 import GridNode
+import GridSnapshotFormat
 import GridWire
 
 /// What a member tells the others of its part in snapshots.

@@ -1,3 +1,4 @@
+import GridSnapshotFormat
 private import GridWire
 
 /// What comes with the question for a ``SnapshotReport``; what is not understood counts as nothing.

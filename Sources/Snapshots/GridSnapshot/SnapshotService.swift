@@ -2,6 +2,7 @@ private import GridCollections
 private import GridDeterminism
 private import GridIdentity
 private import GridNode
+package import GridSnapshotFormat
 private import GridStore
 private import GridVersioning
 

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSnapshotFormat
 import GridVersioning
 import GridWire
 

@@ -24,7 +24,7 @@ package struct SnapshotError: Error, Hashable, Sendable, CustomStringConvertible
 
     static func missing(_ name: String) -> SnapshotError { SnapshotError(.damaged, "\(name) is missing") }
 
-    static func damaged(_ name: String, _ reason: String) -> SnapshotError {
+    package static func damaged(_ name: String, _ reason: String) -> SnapshotError {
         SnapshotError(.damaged, "\(name) is damaged: \(reason)")
     }
 }

@@ -3,7 +3,7 @@ import GridStore
 import GridVersioning
 import Testing
 
-@testable import GridSnapshot
+@testable import GridSnapshotFormat
 @testable import gridctl
 
 @Suite("The export of a snapshot")

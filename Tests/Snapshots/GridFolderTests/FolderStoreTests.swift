@@ -1,6 +1,6 @@
 import Foundation
 import GridFolder
-import GridSnapshot
+import GridSnapshotFormat
 import Testing
 
 @Suite("A folder of objects")

@@ -1,5 +1,5 @@
 import Foundation
-import GridSnapshot
+import GridSnapshotFormat
 import Testing
 
 @testable import GridS3

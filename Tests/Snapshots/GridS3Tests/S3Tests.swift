@@ -1,4 +1,4 @@
-import GridSnapshot
+import GridSnapshotFormat
 import Testing
 
 @testable import GridS3

@@ -1,6 +1,7 @@
 private import GridCollections
 import GridDeterminism
 package import GridIdentity
+package import GridReplication
 package import GridVersioning
 private import Synchronization
 

@@ -1,3 +1,4 @@
+import GridCache
 import GridCollections
 private import GridDeterminism
 private import GridRuntime

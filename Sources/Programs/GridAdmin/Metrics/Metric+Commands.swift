@@ -1,3 +1,4 @@
+import GridCache
 private import GridMonitoring
 
 extension Metric {

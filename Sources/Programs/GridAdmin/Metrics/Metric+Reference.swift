@@ -1,3 +1,5 @@
+import GridCache
+
 extension Metric {
     /// The article about all metrics.
     package static var referenceText: String {

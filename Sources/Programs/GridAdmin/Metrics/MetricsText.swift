@@ -1,3 +1,5 @@
+import GridCache
+
 /// Writes metrics as Prometheus reads them.
 ///
 /// Source: "Exposition formats", text-based format 0.0.4, prometheus.io.

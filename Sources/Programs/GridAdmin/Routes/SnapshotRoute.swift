@@ -2,6 +2,7 @@ import GridCache
 import GridDeterminism
 import GridDocument
 import GridSnapshot
+import GridSnapshotFormat
 
 /// Tells how the snapshots of a node stand, and saves one.
 struct SnapshotRoute {

@@ -1,5 +1,6 @@
 import GridCollections
 package import GridDeterminism
+package import GridMonitoring
 private import Synchronization
 
 /// What the clients of one loop have asked, command by command, and which errors they got.

@@ -1,3 +1,5 @@
+import GridMonitoring
+
 /// Makes ``FamilyCounts`` of all calls, although only some of them are timed.
 ///
 /// A call that was not timed counts like the latest timed one of its command. That is done in bulk, so such a call costs nothing here.

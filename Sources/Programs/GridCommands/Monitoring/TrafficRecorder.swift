@@ -1,6 +1,7 @@
 private import GridCollections
 package import GridDeterminism
 import GridIdentity
+package import GridMonitoring
 import GridNode
 import GridReplication
 import GridStore

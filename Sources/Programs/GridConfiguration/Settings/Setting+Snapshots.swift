@@ -1,5 +1,5 @@
 private import GridDocument
-private import GridSnapshot
+private import GridSnapshotFormat
 
 // The rows of the table about snapshots.
 

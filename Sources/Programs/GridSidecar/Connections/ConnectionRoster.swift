@@ -1,5 +1,6 @@
 import GridCommands
 import GridDeterminism
+import GridMonitoring
 import GridRuntime
 
 /// The connections of one loop, which are looked at now and then.

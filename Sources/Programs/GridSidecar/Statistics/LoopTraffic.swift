@@ -1,4 +1,5 @@
 private import GridCollections
+import GridMonitoring
 private import Synchronization
 
 /// What the clients of one loop have sent and were sent.

@@ -1,4 +1,5 @@
 private import GridCollections
+import GridMonitoring
 private import Synchronization
 
 /// The counters behind ``ServerStatistics``, shared by all loops, and how many clients there may be.

@@ -1,5 +1,6 @@
 private import GridCollections
 import GridDeterminism
+import GridMonitoring
 
 /// How much the port for clients does in a second, on average since it was asked before; from any thread.
 ///

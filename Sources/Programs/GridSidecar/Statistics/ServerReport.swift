@@ -5,6 +5,7 @@ import GridDriver
 import GridIdentity
 import GridLink
 import GridMembership
+import GridMonitoring
 import GridNode
 import GridRuntime
 import GridSnapshot

@@ -1,6 +1,7 @@
 import GridCommands
 import GridDeterminism
 import GridIdentity
+import GridMonitoring
 import GridNode
 import GridRuntime
 import GridStore

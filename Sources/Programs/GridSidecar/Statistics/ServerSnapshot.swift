@@ -3,6 +3,7 @@ import GridDeterminism
 import GridDriver
 import GridIdentity
 import GridLink
+import GridMonitoring
 import GridNode
 import GridRuntime
 import GridSnapshot

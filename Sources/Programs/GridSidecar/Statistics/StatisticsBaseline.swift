@@ -1,4 +1,5 @@
 private import GridCollections
+import GridMonitoring
 import GridStore
 
 /// What was counted before `CONFIG RESETSTAT`, which clients are not told any more.

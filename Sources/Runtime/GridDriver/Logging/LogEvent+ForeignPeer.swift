@@ -1,3 +1,4 @@
+import GridIdentity
 import GridTransport
 
 extension LogEvent {

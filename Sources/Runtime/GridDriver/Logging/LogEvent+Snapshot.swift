@@ -1,5 +1,7 @@
 import GridDeterminism
+import GridIdentity
 import GridSnapshot
+import GridSnapshotFormat
 
 extension LogEvent {
     /// The line for what the snapshots of a node report, or `nil` when it is told elsewhere.

@@ -1,4 +1,5 @@
 import GridCollections
+package import GridIdentity
 import GridRuntime
 
 /// Where events go.

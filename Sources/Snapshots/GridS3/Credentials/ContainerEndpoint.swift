@@ -1,5 +1,5 @@
 private import GridHTTPClient
-import GridSnapshot
+import GridSnapshotFormat
 
 #if canImport(FoundationEssentials)
     private import FoundationEssentials

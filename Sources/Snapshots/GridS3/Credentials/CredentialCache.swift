@@ -1,5 +1,5 @@
 private import GridCollections
-import GridSnapshot
+import GridSnapshotFormat
 
 /// Keeps the temporary credentials that a server has issued, and renews them before they expire or when S3 refuses them.
 ///

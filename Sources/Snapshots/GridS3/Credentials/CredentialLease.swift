@@ -1,5 +1,5 @@
 import GridHTTPClient
-import GridSnapshot
+import GridSnapshotFormat
 
 #if canImport(Glibc)
     private import Glibc

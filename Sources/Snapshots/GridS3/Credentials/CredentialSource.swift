@@ -1,4 +1,4 @@
-import GridSnapshot
+import GridSnapshotFormat
 
 /// Where the credentials come from: the first place that is set up, in the order of the AWS SDKs.
 ///

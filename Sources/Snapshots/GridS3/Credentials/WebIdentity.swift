@@ -1,6 +1,6 @@
 private import GridHTTPClient
 private import GridIdentity
-import GridSnapshot
+import GridSnapshotFormat
 
 /// A token in a file, which STS exchanges for the credentials of a role, as on EKS with a role for the service account.
 ///

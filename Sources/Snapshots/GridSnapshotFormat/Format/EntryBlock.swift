@@ -3,7 +3,7 @@ package import GridDeterminism
 private import GridIdentity
 private import GridReplication
 package import GridStore
-import GridWire
+package import GridWire
 
 /// Entries that are compressed and checked together, as a manifest describes them.
 package struct EntryBlock: Hashable, Sendable {
@@ -15,10 +15,10 @@ package struct EntryBlock: Hashable, Sendable {
     /// A longer block has a large value, which the store has compressed if that pays.
     private static let maximumCompressedByteCount = 1 << 20
 
-    let slots: ClosedRange<UInt16>
+    package let slots: ClosedRange<UInt16>
     package let entryCount: Int
     /// As it is stored; it is compressed if that is less than the next.
-    let byteCount: Int
+    package let byteCount: Int
     private let expandedByteCount: Int
     private let checksum: UInt32
 
@@ -52,7 +52,7 @@ package struct EntryBlock: Hashable, Sendable {
         guard byteCount > 0 else { throw .invalidValue(field: "block", value: 0) }
     }
 
-    func write(to writer: inout WireWriter) {
+    package func write(to writer: inout WireWriter) {
         writer.write(slots.lowerBound)
         writer.write(slots.upperBound)
         for count in [entryCount, byteCount, expandedByteCount] { writer.writeCount(count) }
@@ -60,7 +60,7 @@ package struct EntryBlock: Hashable, Sendable {
     }
 
     /// Gives each entry of the stored bytes to `body`; returns what is wrong with them, if anything.
-    func visit(_ stored: Span<UInt8>, _ body: Visitor) -> String? {
+    package func visit(_ stored: Span<UInt8>, _ body: Visitor) -> String? {
         guard stored.count == byteCount else { return "it is cut short" }
         guard CRC32C.value(of: stored) == checksum else { return "a checksum is wrong" }
         guard isCompressed else { return visit(entries: stored, body) }

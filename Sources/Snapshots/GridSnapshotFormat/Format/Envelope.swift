@@ -9,7 +9,7 @@ import GridWire
 ///     └──────────┴─────────┴──────┴─────────┴─────────────────────────┘
 ///
 /// The numbers are part of the format.
-enum Envelope: UInt8 {
+package enum Envelope: UInt8 {
     case manifest = 1
     /// It has no checksum at its end, because its manifest has one for each block.
     case part = 2
@@ -73,7 +73,7 @@ enum Envelope: UInt8 {
 }
 
 extension CRC32C {
-    static func value(of bytes: Span<UInt8>) -> UInt32 {
+    package static func value(of bytes: Span<UInt8>) -> UInt32 {
         var checksum = CRC32C()
         checksum.combine(bytes)
         return checksum.value

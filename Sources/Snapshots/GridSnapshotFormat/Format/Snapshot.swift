@@ -1,4 +1,4 @@
-import GridNode
+package import GridReplication
 private import GridStore
 private import GridVersioning
 
@@ -8,6 +8,10 @@ package struct Snapshot: Sendable {
     private static let replacingPercentage = 90
 
     package var manifest: SnapshotManifest
+
+    package init(manifest: SnapshotManifest) {
+        self.manifest = manifest
+    }
     package var ancestry = SnapshotAncestry()
     /// Whether its ancestry or a later record of fences is damaged, so that entries of it are left out.
     package var isImpaired = false
@@ -18,13 +22,13 @@ package struct Snapshot: Sendable {
     package var layers: [SnapshotAncestry.Layer] { [.init(parts: manifest.parts)] + ancestry.layers }
 
     /// About how many keys it has; layers overlap.
-    var entryCount: Int { layers.map(\.entryCount).max() ?? 0 }
+    package var entryCount: Int { layers.map(\.entryCount).max() ?? 0 }
 
     /// How many members it takes to hold all of it.
-    var memberCount: Int { max(manifest.memberCount, ancestry.memberCount) }
+    package var memberCount: Int { max(manifest.memberCount, ancestry.memberCount) }
 
     /// Takes the entries of `base` for the keys that have not changed since.
-    mutating func inherit(from base: Snapshot, changed: KeyFilter) {
+    package mutating func inherit(from base: Snapshot, changed: KeyFilter) {
         ancestry.memberCount = base.memberCount
         ancestry.layers = base.layers.prefix(SnapshotAncestry.maximumLayerCount).map { layer in
             var layer = layer
@@ -34,7 +38,7 @@ package struct Snapshot: Sendable {
     }
 
     /// Records that the saved state comes from `parent`; it `mayLack` entries if members have gone or run out of room since.
-    mutating func descend(from parent: Snapshot, mayLack: Bool) {
+    package mutating func descend(from parent: Snapshot, mayLack: Bool) {
         let isFlushed = manifest.flushFences.latest > parent.manifest.flushFences.latest
         let (count, least) = (entryCount, mayLack ? parent.entryCount * Self.replacingPercentage / 100 : 0)
         for var ancestor in [.init(id: parent.id)] + parent.ancestry.ancestors {

@@ -1,4 +1,4 @@
-package import GridNode
+package import GridReplication
 import GridWire
 
 /// Which snapshots a snapshot descends from, and which of their entries belong to it as well.
@@ -22,7 +22,7 @@ package struct SnapshotAncestry: Hashable, Sendable {
 
     var ancestors: [Ancestor] = []
     /// How many members held the layers.
-    var memberCount = 0
+    package var memberCount = 0
     /// The latest first.
     package var layers: [Layer] = []
 

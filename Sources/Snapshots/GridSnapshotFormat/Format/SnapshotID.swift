@@ -18,7 +18,7 @@ package struct SnapshotID: Hashable, Comparable, Sendable, CustomStringConvertib
     package init(rawValue: UInt64) { self.rawValue = rawValue }
 
     /// An ID that is later than `latest`.
-    init(after latest: SnapshotID?, at wall: WallTime, ofCluster cluster: String, writer: UInt64) {
+    package init(after latest: SnapshotID?, at wall: WallTime, ofCluster cluster: String, writer: UInt64) {
         let milliseconds = max(wall.milliseconds, latest.map { $0.time.milliseconds + 1 } ?? 0)
         rawValue = min(milliseconds, UInt64.max >> 16) << 16 | Self.mark(of: cluster) << 8 | writer & 0xFF
     }
@@ -31,7 +31,7 @@ package struct SnapshotID: Hashable, Comparable, Sendable, CustomStringConvertib
     }
 
     /// The snapshot that an object was written for, whose name begins with it.
-    init?(beginning name: String) { self.init(name.prefix(Self.digitCount)) }
+    package init?(beginning name: String) { self.init(name.prefix(Self.digitCount)) }
 
     /// Whether the cluster may have made it, for objects that no manifest explains.
     package func mayBelong(to cluster: String) -> Bool {

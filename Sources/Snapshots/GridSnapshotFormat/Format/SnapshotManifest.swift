@@ -30,6 +30,11 @@ package struct SnapshotManifest: Hashable, Sendable {
     package var tagFences: [TagFences.Fence] = []
     package var groups: [Group] = []
 
+    package init(id: SnapshotID, clusterName: String) {
+        self.id = id
+        self.clusterName = clusterName
+    }
+
     package var parts: [SnapshotPart] { groups.flatMap(\.parts) }
 
     package var entryCount: Int { parts.reduce(0) { $0 + $1.entryCount } }
@@ -68,7 +73,7 @@ extension SnapshotManifest {
         try self.init(bytes, named: name, as: .manifest)
     }
 
-    init(_ bytes: [UInt8], named name: String, as kind: Envelope) throws(SnapshotError) {
+    package init(_ bytes: [UInt8], named name: String, as kind: Envelope) throws(SnapshotError) {
         self = try kind.open(bytes, named: name) { (reader) throws(WireError) in
             try SnapshotManifest(from: &reader)
         }

@@ -1,5 +1,5 @@
 package import GridIdentity
-import GridWire
+package import GridWire
 
 /// One object with entries: a header, and blocks in the order of their slots.
 package struct SnapshotPart: Hashable, Sendable {
@@ -53,7 +53,7 @@ package struct SnapshotPart: Hashable, Sendable {
         return stretches
     }
 
-    func write(to writer: inout WireWriter) {
+    package func write(to writer: inout WireWriter) {
         writer.writeText(fileName)
         writer.writeCount(blocks.count)
         for block in blocks { block.write(to: &writer) }

@@ -1,15 +1,16 @@
 private import GridDeterminism
-import GridIdentity
-import GridNode
+package import GridIdentity
+package import GridReplication
 private import GridWire
 
 /// The keys that have changed since a base snapshot, as each member has recorded them in `changes/BASE-MEMBER`.
-struct ChangeRecords: Sendable {
+package struct ChangeRecords: Sendable {
     /// Reads one record, and repeats that if it has to: a busy store seldom answers the reads for all members in a row.
-    typealias Attempt = (@escaping @Sendable () throws(SnapshotError) -> Record?) async throws(SnapshotError)
+    package typealias Attempt = (@escaping @Sendable () throws(SnapshotError) -> Record?)
+        async throws(SnapshotError)
         -> Record?
 
-    struct Record {
+    package struct Record {
         /// Later than every snapshot that the member had begun; the maximum once the member has left.
         let time: SnapshotID
         /// The members that it has seen owning slots.
@@ -17,11 +18,16 @@ struct ChangeRecords: Sendable {
         let changed: KeyFilter
     }
 
-    let shelf: SnapshotShelf
-    let base: SnapshotID
+    package let shelf: SnapshotShelf
+    package let base: SnapshotID
+
+    package init(shelf: SnapshotShelf, base: SnapshotID) {
+        self.shelf = shelf
+        self.base = base
+    }
 
     /// Without a `time` the record is final: the member has left.
-    func write(_ changed: KeyFilter, of member: NodeID, seeing hosts: [NodeID], at time: SnapshotID?)
+    package func write(_ changed: KeyFilter, of member: NodeID, seeing hosts: [NodeID], at time: SnapshotID?)
         throws(SnapshotError)
     {
         let bytes = Envelope.changes.sealing { writer in
@@ -36,7 +42,8 @@ struct ChangeRecords: Sendable {
     /// All changes, or `nil` if some may be unknown.
     ///
     /// That takes a record of each of the present `hosts` from after `time`, and a final one of every other member that has owned slots.
-    func read(of hosts: [NodeID], after time: SnapshotID, by attempt: Attempt) async throws(SnapshotError)
+    package func read(of hosts: [NodeID], after time: SnapshotID, by attempt: Attempt)
+        async throws(SnapshotError)
         -> KeyFilter?
     {
         var (members, changed, index) = (hosts.map(Self.hash), KeyFilter(), 0)

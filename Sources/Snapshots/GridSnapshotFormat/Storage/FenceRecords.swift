@@ -4,11 +4,15 @@ private import GridVersioning
 /// The flushes and tag invalidations between two snapshots, so that a restore after a crash does not undo them.
 ///
 /// A record is a manifest without entries, named `fences/ID-SERIES`. It includes the earlier records of its series.
-struct FenceRecords: Sendable {
-    let shelf: SnapshotShelf
+package struct FenceRecords: Sendable {
+    package let shelf: SnapshotShelf
+
+    package init(shelf: SnapshotShelf) {
+        self.shelf = shelf
+    }
 
     /// Returns the name of the object.
-    func write(_ record: SnapshotManifest, inSeries series: UInt64) throws(SnapshotError) -> String {
+    package func write(_ record: SnapshotManifest, inSeries series: UInt64) throws(SnapshotError) -> String {
         let name = SnapshotShelf.Folder.fences.name("\(record.id)-\(String(series, radix: 16))")
         try shelf.put(record.sealed(as: .fences), to: name)
         return name
@@ -17,7 +21,7 @@ struct FenceRecords: Sendable {
     /// Adds the fences that a cluster has recorded after a snapshot.
     ///
     /// A damaged record, of which `skip` hears, may have had any fence, so it counts as a flush of everything.
-    func add(to snapshot: inout Snapshot, ofCluster cluster: String, skip: (SnapshotError) -> Void)
+    package func add(to snapshot: inout Snapshot, ofCluster cluster: String, skip: (SnapshotError) -> Void)
         throws(SnapshotError)
     {
         var seen = Set<Substring>()

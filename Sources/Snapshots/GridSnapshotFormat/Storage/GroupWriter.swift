@@ -1,15 +1,15 @@
 import GridCollections
-import GridDeterminism
-import GridIdentity
+package import GridDeterminism
+package import GridIdentity
 private import GridReplication
-import GridStore
+package import GridStore
 private import GridVersioning
 import GridWire
 
 /// Turns the entries of some slots into parts, one at a time, while the store goes on serving.
 ///
 /// It holds the lock of a shard for a few entries at a time, and one part in memory.
-struct GroupWriter: Sendable {
+package struct GroupWriter: Sendable {
     /// Into how many ranges the slots are divided; a group is what one member is the primary of in one range.
     static let rangeCount = 64
     /// A block ends with the first slot that makes it this long.
@@ -37,7 +37,7 @@ struct GroupWriter: Sendable {
     private var plainCount = 0
     private var parts: [SnapshotPart] = []
 
-    init(of slots: SlotSet, in store: ShardedStore, namePrefix: String) {
+    package init(of slots: SlotSet, in store: ShardedStore, namePrefix: String) {
         self.store = store
         self.slots = slots
         self.namePrefix = namePrefix
@@ -46,17 +46,19 @@ struct GroupWriter: Sendable {
     }
 
     /// Divides slots into groups, by the number of their range.
-    static func groups(of slots: SlotSet) -> [(number: Int, slots: SlotSet)] {
+    package static func groups(of slots: SlotSet) -> [(number: Int, slots: SlotSet)] {
         var groups = [SlotSet](repeating: SlotSet(), count: rangeCount)
         for slot in slots.sorted { groups[Int(slot.index) * rangeCount / KeySlot.count].insert(slot) }
         return groups.enumerated().filter { !$0.element.isEmpty }.map { ($0, $1) }
     }
 
     /// What has been written.
-    var group: SnapshotManifest.Group { SnapshotManifest.Group(slots: slots, digest: digest, parts: parts) }
+    package var group: SnapshotManifest.Group {
+        SnapshotManifest.Group(slots: slots, digest: digest, parts: parts)
+    }
 
     /// Whether the store holds just what a former group does.
-    func holdsTheSame(as former: SnapshotManifest.Group, at wall: WallTime) -> Bool {
+    package func holdsTheSame(as former: SnapshotManifest.Group, at wall: WallTime) -> Bool {
         var (walk, sum) = (walk, UInt64(0))
         while !walk.isOver {
             walk.step(byteLimit: .max) { key, _, metadata, stored in
@@ -69,7 +71,7 @@ struct GroupWriter: Sendable {
     }
 
     /// The name and the contents of the next part; `nil` after the last.
-    mutating func nextPart(at wall: WallTime) -> (name: String, bytes: [UInt8])? {
+    package mutating func nextPart(at wall: WallTime) -> (name: String, bytes: [UInt8])? {
         var (part, bytes) = (SnapshotPart(fileName: "\(namePrefix)-\(parts.count)"), Envelope.part.header)
         var piles = gather(at: wall)
         bytes.reserveCapacity(piles.reduce(bytes.count) { $0 + $1.pile.writer.count })

@@ -1,31 +1,36 @@
-import GridDeterminism
-import GridIdentity
-import GridLink
+package import GridDeterminism
+package import GridIdentity
+package import GridLink
 import GridWire
 
 /// Where members leave their addresses beside the snapshots, so that a new one needs no other seeds.
-struct MemberDirectory: Sendable {
+package struct MemberDirectory: Sendable {
     /// A member that has registered lately.
-    struct Entry: Sendable {
-        let node: NodeID
-        let address: NodeAddress
+    package struct Entry: Sendable {
+        package let node: NodeID
+        package let address: NodeAddress
         /// Whether it was told to end, and will save a snapshot if all were.
-        let isEnding: Bool
+        package let isEnding: Bool
     }
 
     /// How often a member renews its entry.
-    static let renewalInterval = Duration.seconds(15)
-    static let endingRenewalInterval = Duration.seconds(1)
+    package static let renewalInterval = Duration.seconds(15)
+    package static let endingRenewalInterval = Duration.seconds(1)
     private static let lifetime = renewalInterval * 3
     private static let endingLifetime = Duration.seconds(6)
     /// After so long anybody removes the entry of a member that has crashed.
     private static let removalAge = Duration.seconds(600)
     private static let folder = "members/"
 
-    let store: any ObjectStore
-    let cluster: String
+    package let store: any ObjectStore
+    package let cluster: String
 
-    func register(_ local: LinkIdentity, isEnding: Bool, at wall: WallTime) throws(SnapshotError) {
+    package init(store: any ObjectStore, cluster: String) {
+        self.store = store
+        self.cluster = cluster
+    }
+
+    package func register(_ local: LinkIdentity, isEnding: Bool, at wall: WallTime) throws(SnapshotError) {
         let bytes = Envelope.presence.sealing { writer in
             writer.write(wall.milliseconds)
             writer.write(local.cluster)
@@ -36,12 +41,12 @@ struct MemberDirectory: Sendable {
         try store.write(bytes, to: Self.folder + Self.name(of: local.address))
     }
 
-    func withdraw(_ local: LinkIdentity) throws(SnapshotError) {
+    package func withdraw(_ local: LinkIdentity) throws(SnapshotError) {
         try store.remove(Self.folder + Self.name(of: local.address))
     }
 
     /// The members of the cluster that have registered lately, apart from those that are `known`.
-    func members(besides known: [NodeAddress], at wall: WallTime) throws(SnapshotError) -> [Entry] {
+    package func members(besides known: [NodeAddress], at wall: WallTime) throws(SnapshotError) -> [Entry] {
         let skipped = Set(known.map(Self.name))
         var found: [Entry] = []
         for name in try store.list(Self.folder).map(\.name).sorted() where !skipped.contains(name) {
@@ -61,7 +66,7 @@ struct MemberDirectory: Sendable {
     private static func read(_ reader: inout WireReader) throws(WireError) -> (WallTime, ClusterName, Entry) {
         let (time, cluster) = (WallTime(milliseconds: try reader.readUInt64()), try reader.readClusterName())
         let (node, address) = (try reader.readNodeID(), try reader.readNodeAddress())
-        let isEnding = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
+        package let isEnding = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
         return (time, cluster, Entry(node: node, address: address, isEnding: isEnding))
     }
 

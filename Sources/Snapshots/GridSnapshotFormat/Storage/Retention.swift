@@ -52,7 +52,9 @@ package struct Retention: Sendable {
     }
 
     /// Removes what `saved` has replaced and the leftovers of earlier saves; `base` is still in use.
-    mutating func apply(after saved: SnapshotID, _ limits: SnapshotConfiguration, sparing base: SnapshotID?)
+    package mutating func apply(
+        after saved: SnapshotID, _ limits: SnapshotConfiguration, sparing base: SnapshotID?
+    )
         throws(SnapshotError)
     {
         guard let latest = items.first(where: { $0.id == saved && $0.entryCount != nil }) else { return }
@@ -83,7 +85,9 @@ package struct Retention: Sendable {
     }
 
     /// Removes what failed and killed saves up to `bound` have left, and records that are of no more use.
-    func sweep(upTo bound: SnapshotID, sparing base: SnapshotID?, fencesBefore oldest: SnapshotID? = nil)
+    package func sweep(
+        upTo bound: SnapshotID, sparing base: SnapshotID?, fencesBefore oldest: SnapshotID? = nil
+    )
         throws(SnapshotError)
     {
         for folder in SnapshotShelf.Folder.allCases {

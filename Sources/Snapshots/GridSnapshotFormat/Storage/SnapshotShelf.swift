@@ -1,5 +1,5 @@
 private import GridDeterminism
-import GridIdentity
+package import GridIdentity
 private import GridWire
 
 /// The snapshots in one ``ObjectStore``, which several clusters may share.
@@ -86,7 +86,7 @@ package struct SnapshotShelf: Sendable {
     }
 
     /// The same by its ID; `nil` when the manifest is missing or damaged.
-    func snapshot(_ id: SnapshotID) throws(SnapshotError) -> Snapshot? {
+    package func snapshot(_ id: SnapshotID) throws(SnapshotError) -> Snapshot? {
         do {
             return try snapshot(of: manifest(id))
         } catch {
@@ -122,7 +122,7 @@ package struct SnapshotShelf: Sendable {
     // MARK: Writing
 
     /// Writes an object, and reads it back.
-    func put(_ bytes: [UInt8], to name: String) throws(SnapshotError) {
+    package func put(_ bytes: [UInt8], to name: String) throws(SnapshotError) {
         for _ in 0..<Self.attemptCount {
             try store.write(bytes, to: name)
             let found = try store.read(name, in: nil) ?? []
@@ -135,20 +135,20 @@ package struct SnapshotShelf: Sendable {
         throw SnapshotError(.unavailable, "\(name) does not read back from \(store) as it was written")
     }
 
-    func write(share: SnapshotManifest, of member: Int) throws(SnapshotError) {
+    package func write(share: SnapshotManifest, of member: Int) throws(SnapshotError) {
         try put(share.sealed(as: .share), to: Self.shareName(share.id, of: member))
     }
 
-    static func shareName(_ id: SnapshotID, of member: Int) -> String {
+    package static func shareName(_ id: SnapshotID, of member: Int) -> String {
         Folder.shares.name("\(id)-\(member)")
     }
 
-    func hasShare(_ id: SnapshotID, of member: Int) throws(SnapshotError) -> Bool {
+    package func hasShare(_ id: SnapshotID, of member: Int) throws(SnapshotError) -> Bool {
         try store.read(Self.shareName(id, of: member), in: 0..<1) != nil
     }
 
     /// What `member` has written, which is at `position` among the hosts.
-    func share(_ id: SnapshotID, of member: NodeID, at position: Int) throws(SnapshotError)
+    package func share(_ id: SnapshotID, of member: NodeID, at position: Int) throws(SnapshotError)
         -> SnapshotManifest
     {
         guard let share = try manifest(id, named: Self.shareName(id, of: position), as: .share) else {
@@ -161,7 +161,7 @@ package struct SnapshotShelf: Sendable {
     }
 
     /// Makes a snapshot exist, provided that its own parts still do.
-    func publish(_ snapshot: Snapshot) throws(SnapshotError) {
+    package func publish(_ snapshot: Snapshot) throws(SnapshotError) {
         let (present, ids) = (Set(try list(.parts)), Set(try ids()))
         func isLost(_ part: SnapshotPart) -> Bool { !present.contains(part.listing) }
         var (manifest, ancestry) = (snapshot.manifest, snapshot.ancestry)
@@ -178,7 +178,7 @@ package struct SnapshotShelf: Sendable {
     ///
     /// A removal works on a full disk, and a write in a bucket that denies removals. The cluster may have saved a clean
     /// snapshot by the time that the listing arrives, so it is asked whether it `isServing`.
-    func markAsOutdated(ofCluster cluster: String, if isServing: () -> Bool) throws(SnapshotError) {
+    package func markAsOutdated(ofCluster cluster: String, if isServing: () -> Bool) throws(SnapshotError) {
         for id in try cleanIDs() where !PlantedDefect.foreverClean.isPlanted {
             let owner = try snapshot(id)?.manifest.clusterName
             guard owner.map({ $0 == cluster }) ?? id.mayBelong(to: cluster), isServing() else { continue }

@@ -7,11 +7,11 @@ package import GridWire
 /// Snapshots store it, so the place of a key is part of their format.
 package struct KeyFilter: Hashable, Sendable {
     /// The two bits of a key.
-    struct Place: Hashable, Sendable {
-        let index: Int
-        let mask: UInt64
+    package struct Place: Hashable, Sendable {
+        package let index: Int
+        package let mask: UInt64
 
-        init(of key: Span<UInt8>) {
+        package init(of key: Span<UInt8>) {
             var checksum = CRC32C()
             checksum.combine(key)
             let hash = StableHash.mix(UInt64(checksum.value))
@@ -20,7 +20,7 @@ package struct KeyFilter: Hashable, Sendable {
         }
     }
 
-    static var wordCount: Int { 1 << 18 }
+    package static var wordCount: Int { 1 << 18 }
 
     /// Empty for a filter without keys.
     private var words: [UInt64] = []
@@ -37,7 +37,7 @@ package struct KeyFilter: Hashable, Sendable {
         for (index, word) in other.words.enumerated() { insert(word, at: index) }
     }
 
-    mutating func insert(_ bits: UInt64, at index: Int) {
+    package mutating func insert(_ bits: UInt64, at index: Int) {
         guard bits != 0 else { return }
         if words.isEmpty { words = Array(repeating: 0, count: Self.wordCount) }
         words[index] |= bits
