@@ -42,7 +42,7 @@ struct CollectionEditor: ~Copyable {
         _ member: ByteView, _ value: ByteView?, expiry: UInt64 = 0,
         if isWanted: (ByteView?) -> Bool = { _ in true }
     ) -> Bool {
-        if expiry != 0 { body.allowExpiries() }
+        if _slowPath(expiry != 0) { body.allowExpiries() }
         var (isMade, inverse) = (false, Inverse?.none)
         body.update(member) { [stamp, isTrial = inverses != nil] old in
             guard isWanted(old?.value) else { return nil }
@@ -56,8 +56,12 @@ struct CollectionEditor: ~Copyable {
         guard isMade else { return false }
         hasChanged = true
         if let inverse { inverses?.append(inverse) }
-        effects?.append((value == nil ? Effect.remove : expiry == 0 ? .put : .putExpiring).rawValue)
-        if expiry != 0 { effects?.append(number: expiry) }
+        if _slowPath(expiry != 0) {
+            effects?.append((value == nil ? Effect.remove : .putExpiring).rawValue)
+            effects?.append(number: expiry)
+        } else {
+            effects?.append((value == nil ? Effect.remove : .put).rawValue)
+        }
         effects?.append(counted: member)
         if let value { effects?.append(counted: value) }
         return true
