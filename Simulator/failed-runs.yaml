@@ -319,3 +319,9 @@ runs:
   - scenario: Simulator/regressions/random-858556.json
     seed: 858556
     cause: a quorum read at a node that does not own the key left out the primary, which alone had that node's write
+  - scenario: Simulator/regressions/random-859199.json
+    seed: 859199
+    cause: a write that was lost with its stand-in counted as evicted, because that member had restarted
+  - scenario: Simulator/regressions/random-859257.json
+    seed: 859257
+    cause: the simulator did not sweep a store that held only flushed entries

@@ -23,8 +23,10 @@ struct ReadCoordinator: ~Copyable {
         var part = ValuePart.whole
         /// Nothing older will do.
         var floor: Version?
-        /// A recent write of this node that the read must see, unless it was evicted, or lost with its stand-in.
+        /// A recent write of this node; all owners are asked for it before the read answers with anything older.
         var ownWrite: Version?
+        /// Whether the read is a miss if that write was evicted, because the primary is not asked.
+        var isDegraded = false
         /// Whether only the primary is sure to have a recent write of this node.
         var followsOwnWrite = false
         /// Whether people want to know what one owner holds, deletions included.
@@ -175,7 +177,7 @@ struct ReadCoordinator: ~Copyable {
             written = nil
         }
         let query = Query(
-            id: id, key: order.decision.key, part: order.terms.part, ownWrite: written,
+            id: id, key: order.decision.key, part: order.terms.part, ownWrite: written, isDegraded: true,
             wantsNews: order.terms.wantsNews, trace: order.trace)
         begin(query, under: ownership, until: order.endsAt, avoiding: avoided, over: &rpc, at: now)
     }
@@ -415,7 +417,7 @@ struct ReadCoordinator: ~Copyable {
             case .unreachable: break
             }
         }
-        if let write = query.ownWrite, isLost(write, after: outcome, of: key, over: rpc) {
+        if let write = query.ownWrite, givesUp(write, after: outcome, of: key, over: rpc) {
             _ = reads.update(key) { $0.query.ownWrite = nil }
             return beginAgain(key, over: &rpc, at: now)
         }
@@ -435,7 +437,7 @@ struct ReadCoordinator: ~Copyable {
                     ofByteCount: wholeByteCount)
         case .nothing:
             answer = .missing
-        case .outdated where query.oldestVersion != query.floor:
+        case .outdated where query.ownWrite != nil:
             answer = .missing
         case .outdated:
             answer = .failed(.outdated)
@@ -450,16 +452,23 @@ struct ReadCoordinator: ~Copyable {
         complete(key, with: answer, over: &rpc)
     }
 
-    /// Whether a fault, and not eviction, kept a read from finding this node's write; an older value is then the right answer.
-    private func isLost(
+    /// Whether a read that has not found this node's write is repeated without it.
+    ///
+    /// A degraded read does so only if a fault, and not eviction, is the cause; an older value is then the right answer.
+    private func givesUp(
         _ write: Version, after outcome: ReadOperation.Outcome, of key: Key, over rpc: borrowing PeerRPC
     ) -> Bool {
         switch outcome {
         case .newest:
             return false
+        case _ where reads.read(key, { $0.query.isDegraded }) == false:
+            return true
         case .nothing, .outdated:
             let ownership = replica.ownership
-            guard ownership.member(withOrigin: write.origin) != nil else { return true }
+            // A process that has restarted keeps its origin, and its epoch is the time of its start.
+            guard let writer = ownership.member(withOrigin: write.origin),
+                writer.epoch <= write.timestamp.wall.milliseconds
+            else { return true }
             // This node stamps a write of concern `local` itself, but only the owners hold it.
             guard write.origin == replica.origin, write.timestamp < ownership.placedAt,
                 let slot = reads.read(key, { $0.slot })
