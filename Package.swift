@@ -263,11 +263,18 @@ let pageParts = [
 
 let simulator: [Target] = [
     module(
+        "Simulator", "GridSimulatedCluster",
+        [
+            "GridCollections", "GridDeterminism", "GridIdentity", "GridLink", "GridMembership", "GridNode",
+            "GridPlacement", "GridReplication", "GridStore", "GridVersioning",
+        ]),
+    module(
         "Simulator", "GridSimulator",
         [
             "GridCollections", "GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity",
-            "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridSnapshot",
-            "GridStore", "GridTraces", "GridVersioning", "GridWire",
+            "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication",
+            "GridSimulatedCluster", "GridSnapshot", "GridSnapshotFormat", "GridStore", "GridTraces",
+            "GridVersioning", "GridWire",
         ], resources: pageParts.map { .embedInCode("Page/\($0)") }),
     module(
         "Simulator", "GridScenarioFiles", ["GridConfiguration", "GridDocument", "GridSimulator", "GridYAML"]),
@@ -281,11 +288,9 @@ let simulator: [Target] = [
     .executableTarget(
         name: "gridsim",
         dependencies: [
-            "CGridScenarios", "GridCommandLine", "GridConfiguration", "GridDeterminism",
-            "GridDocument", "GridGzip",
-            "GridIdentity", "GridNode", "GridPlacement", "GridPlanner", "GridReplication",
-            "GridScenarioFiles",
-            "GridSimulator", "GridTraces",
+            "CGridScenarios", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
+            "GridGzip", "GridIdentity", "GridNode", "GridPlacement", "GridPlanner", "GridReplication",
+            "GridScenarioFiles", "GridSimulatedCluster", "GridSimulator", "GridTraces",
         ],
         path: "Simulator/gridsim", swiftSettings: memorySafe),
 ]
@@ -319,7 +324,7 @@ let libraryForTests: [Target] = [
         "Sources", "GridCacheTesting",
         [
             "GridCache", "GridCollections", "GridDeterminism", "GridDriver", "GridLink", "GridMembership",
-            "GridNode", "GridReplication", "GridSimulator", "GridVersioning",
+            "GridNode", "GridReplication", "GridSimulatedCluster", "GridVersioning",
         ]),
     .executableTarget(
         name: "VirtualCluster", dependencies: ["GridCache", "GridCacheTesting"],

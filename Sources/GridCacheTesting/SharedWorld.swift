@@ -1,7 +1,7 @@
 private import GridCollections
 internal import GridDeterminism
 internal import GridNode
-internal import GridSimulator
+internal import GridSimulatedCluster
 
 /// A simulated world that tasks and threads use in turn, and the timers of the code that runs beside it.
 final class SharedWorld: Sendable {
@@ -18,21 +18,21 @@ final class SharedWorld: Sendable {
         var sleeperCount = 0
     }
 
-    private let world: Locked<World>
+    private let world: Locked<SimulatedCluster>
     private let timers = Locked(Timers())
 
     init(
         hosting members: [(settings: MemberSettings, zone: String)],
-        network: GridSimulator.NetworkConditions, seed: UInt64
+        network: GridSimulatedCluster.NetworkConditions, seed: UInt64
     ) {
-        world = Locked(World(hosting: members, network: network, seed: seed))
+        world = Locked(SimulatedCluster(ClusterLayout(members: members, network: network), seed: seed))
     }
 
     /// Calls `body` when no other call is under way; `body` must not use the world in another way.
     ///
     /// Timers that have come due meanwhile fire afterwards.
     func use<Result, Failure: Error>(
-        _ body: (borrowing World) throws(Failure) -> sending Result
+        _ body: (borrowing SimulatedCluster) throws(Failure) -> sending Result
     ) throws(Failure) -> sending Result {
         defer { fireTimers() }
         return try world.withLock { (world) throws(Failure) in try body(world) }

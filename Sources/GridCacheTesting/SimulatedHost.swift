@@ -6,7 +6,7 @@ internal import GridLink
 internal import GridMembership
 internal import GridNode
 internal import GridReplication
-internal import GridSimulator
+internal import GridSimulatedCluster
 internal import GridVersioning
 
 /// One process of a simulated member, as its `GridCache` uses it.
@@ -23,7 +23,10 @@ final class SimulatedHost: NodeHost {
     /// In which steps of virtual time a member looks for its initial members.
     private static let waitingStep = Duration.milliseconds(10)
 
-    init(of process: World.Process, member: Int, in world: SharedWorld, awaiting initial: InitialMembers) {
+    init(
+        of process: SimulatedCluster.Process, member: Int, in world: SharedWorld,
+        awaiting initial: InitialMembers
+    ) {
         identity = process.identity
         replica = process.replica
         life = process.life
@@ -154,7 +157,7 @@ final class SimulatedHost: NodeHost {
     func cacheWasReleased() {}
 }
 
-extension World {
+extension SimulatedCluster {
     /// After how long every member has heard of a change, also over a new connection.
     fileprivate var newsTime: Duration { .milliseconds(30) + networkConditions.meanDelay * 16 }
 

@@ -1,6 +1,6 @@
 public import GridCache
 internal import GridDeterminism
-internal import GridSimulator
+internal import GridSimulatedCluster
 
 extension TestCluster {
     /// A member of a test cluster over all its processes: what it is, and what can happen to it.
@@ -20,7 +20,7 @@ extension TestCluster {
         }
 
         /// The member's name: a, b, c and so on.
-        public var name: String { Scenario.memberName(index) }
+        public var name: String { ClusterLayout.memberName(index) }
 
         /// The cache in the member's process, for the code under test.
         ///

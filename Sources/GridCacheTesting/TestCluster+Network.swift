@@ -1,4 +1,4 @@
-internal import GridSimulator
+internal import GridSimulatedCluster
 
 extension TestCluster {
     /// How the network behaves from now on, where it is not blocked.
@@ -66,21 +66,21 @@ extension TestCluster {
         /// A healthy local network.
         public init() {}
 
-        init(_ simulated: GridSimulator.NetworkConditions) {
+        init(_ simulated: GridSimulatedCluster.NetworkConditions) {
             minimumDelay = simulated.minimumDelay
             meanDelay = simulated.meanDelay
             lossRate = Double(simulated.lossPartsPerMillion) / 1e6
             corruptionRate = Double(simulated.corruptionPartsPerMillion) / 1e6
         }
 
-        var simulated: GridSimulator.NetworkConditions {
+        var simulated: GridSimulatedCluster.NetworkConditions {
             require(
                 minimumDelay >= .zero && meanDelay >= minimumDelay,
                 "delays must satisfy 0 <= minimum (\(minimumDelay)) <= mean (\(meanDelay))")
             require(0...1 ~= lossRate, "the loss rate must be between 0 and 1, not \(lossRate)")
             require(
                 0...1 ~= corruptionRate, "the corruption rate must be between 0 and 1, not \(corruptionRate)")
-            var conditions = GridSimulator.NetworkConditions()
+            var conditions = GridSimulatedCluster.NetworkConditions()
             conditions.minimumDelay = minimumDelay
             conditions.meanDelay = meanDelay
             conditions.lossPartsPerMillion = Int((lossRate * 1e6).rounded())

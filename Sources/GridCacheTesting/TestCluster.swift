@@ -2,7 +2,7 @@ public import GridCache
 private import GridCollections
 internal import GridDeterminism
 internal import GridDriver
-internal import GridSimulator
+internal import GridSimulatedCluster
 
 /// A whole cluster in virtual time, inside a test: real members, a network that breaks on demand, one seed.
 ///
@@ -114,7 +114,7 @@ public final class TestCluster: Sendable {
         }
     }
 
-    private func host(_ member: Int, _ process: World.Process) -> HostedCache {
+    private func host(_ member: Int, _ process: SimulatedCluster.Process) -> HostedCache {
         let initial = InitialMembers(minimumCount: options[member].minimumInitialMemberCount)
         let host = SimulatedHost(of: process, member: member, in: world, awaiting: initial)
         return HostedCache(life: process.life, cache: GridCache(host: host, options: options[member]))
@@ -173,7 +173,7 @@ public final class TestCluster: Sendable {
     public func checkInvariants() throws(TestClusterError) {
         let violation = world.use { world in
             world.checkStores()
-            return world.violations.first
+            return world.invariants.violations.first
         }
         guard let violation else { return }
         throw .violated(rule: violation.rule.rawValue, details: violation.details)

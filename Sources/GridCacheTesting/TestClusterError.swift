@@ -1,4 +1,4 @@
-internal import GridSimulator
+internal import GridSimulatedCluster
 
 /// A failure of a test cluster.
 @nonexhaustive

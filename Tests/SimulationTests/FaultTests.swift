@@ -163,29 +163,31 @@ struct FaultTests {
     func flap() {
         let world = World(Scenario(name: "x"), seed: 1)
         /// Whether the ways from a to b, from b to a and from a to c are open.
-        func ways() -> [Bool] { [(0, 1), (1, 0), (0, 2)].map { world.network.isOpen(from: $0, to: $1) } }
+        func ways() -> [Bool] {
+            [(0, 1), (1, 0), (0, 2)].map { world.cluster.network.isOpen(from: $0, to: $1) }
+        }
         func flap(isOneWay: Bool) -> Fault {
             .flap(Flap(from: [0], to: [1], isOneWay: isOneWay, downTime: .seconds(1), upTime: .seconds(4)))
         }
 
-        world.undergo(flap(isOneWay: false))
+        world.cluster.undergo(flap(isOneWay: false))
         for _ in 0..<3 {
             #expect(ways() == [false, false, true])
-            world.advance(by: .seconds(1))
+            world.cluster.advance(by: .seconds(1))
             #expect(ways() == [true, true, true])
-            world.advance(by: .seconds(4))
+            world.cluster.advance(by: .seconds(4))
         }
         // It replaces the other one in its direction.
-        world.undergo(flap(isOneWay: true))
-        world.advance(by: .milliseconds(500))
+        world.cluster.undergo(flap(isOneWay: true))
+        world.cluster.advance(by: .milliseconds(500))
         #expect(ways() == [false, false, true])
-        world.undergo(.partition([[0, 1]]))
-        world.advance(by: .seconds(1))
+        world.cluster.undergo(.partition([[0, 1]]))
+        world.cluster.advance(by: .seconds(1))
         #expect(ways() == [true, true, false])
-        world.undergo(.heal)
+        world.cluster.undergo(.heal)
         for _ in 0..<20 {
             #expect(ways() == [true, true, true])
-            world.advance(by: .milliseconds(500))
+            world.cluster.advance(by: .milliseconds(500))
         }
     }
 

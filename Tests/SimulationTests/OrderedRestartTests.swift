@@ -35,12 +35,13 @@ struct OrderedRestartTests {
             cluster.start(member)
             try #require(cluster.awaitService())
         }
-        world.advance(by: .seconds(1))
+        world.cluster.advance(by: .seconds(1))
     }
 
     private func stop(_ processes: [RestartCluster.Process]) throws {
         processes.forEach(cluster.terminate)
-        try #require(world.live(until: world.now + .seconds(90)) { processes.allSatisfy(\.life.isOver) })
+        try #require(
+            world.cluster.live(until: world.now + .seconds(90)) { processes.allSatisfy(\.life.isOver) })
     }
 
     @Test("The first member takes a handoff of keys that it has evicted during its restore")
@@ -61,11 +62,11 @@ struct OrderedRestartTests {
         defer { cluster.finish() }
         let leavers = Array(cluster.running[1...])
         leavers.forEach(cluster.terminate)
-        try #require(world.live(until: world.now + .seconds(5)) { !disk.manifests.isEmpty })
+        try #require(world.cluster.live(until: world.now + .seconds(5)) { !disk.manifests.isEmpty })
         let record = "changes/\(try #require(try SnapshotShelf(disk).ids().first))-1"
 
         try disk.write([1], to: record)
-        world.advance(by: .seconds(1))
+        world.cluster.advance(by: .seconds(1))
 
         #expect(try disk.list("shares/").isEmpty && disk.read(record, in: nil) != nil)
     }

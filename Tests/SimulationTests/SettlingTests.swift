@@ -58,20 +58,20 @@ struct SettlingTests {
     @Test("A fault excuses those whom it concerns, and only for a while after its end")
     func disturbances() {
         let world = World(Scenario(name: "x"), seed: 1)
-        func disturbed() -> [Int] { world.members.filter(world.isDisturbed).map(\.index) }
+        func disturbed() -> [Int] { world.members.filter(world.cluster.isDisturbed).map(\.index) }
 
-        world.undergo(.oneWayPartition(from: [0], to: [1]))
-        world.advance(by: .seconds(100))
+        world.cluster.undergo(.oneWayPartition(from: [0], to: [1]))
+        world.cluster.advance(by: .seconds(100))
         #expect(disturbed() == [0, 1])
-        world.undergo(.heal)
-        world.advance(by: .seconds(29))
+        world.cluster.undergo(.heal)
+        world.cluster.advance(by: .seconds(29))
         #expect(disturbed() == [0, 1])
-        world.advance(by: .seconds(1))
+        world.cluster.advance(by: .seconds(1))
         #expect(disturbed() == [])
 
-        world.undergo(.clog([2], .seconds(5)))
+        world.cluster.undergo(.clog([2], .seconds(5)))
         #expect(disturbed() == [0, 1, 2])
-        world.advance(by: .seconds(35))
+        world.cluster.advance(by: .seconds(35))
         #expect(disturbed() == [])
     }
 

@@ -75,7 +75,7 @@ struct ZoneTests {
     func localWrites() throws {
         let world = World(try twoZones(workload: "keys: {count: 1}"), seed: 1)
         world.startMembers()
-        world.advance(by: .seconds(6))
+        world.cluster.advance(by: .seconds(6))
         let label = EntryLabel(tags: [try #require(TagID(rawValue: 2))])
 
         for number in 0..<36 {
@@ -88,9 +88,9 @@ struct ZoneTests {
             ]
             for (step, (update, value)) in steps.enumerated() {
                 let start = world.now
-                let answer = world.request(.update(update, concern: .local), life: 1, of: member)
+                let answer = world.cluster.request(.update(update, concern: .local), life: 1, of: member)
                 let time = world.now.elapsed(since: start)
-                let read = world.request(.read(key: key, level: .one), life: 1, of: member)
+                let read = world.cluster.request(.read(key: key, level: .one), life: 1, of: member)
 
                 let found: [UInt8]? = if case .found(let entry) = read { entry.value } else { nil }
                 #expect(

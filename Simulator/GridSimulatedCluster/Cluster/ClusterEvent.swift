@@ -1,10 +1,10 @@
-import GridDeterminism
-import GridIdentity
-import GridNode
-import GridReplication
+package import GridDeterminism
+package import GridIdentity
+package import GridNode
+package import GridReplication
 
-/// Something that happens in the world at an instant.
-enum WorldEvent {
+/// Something that happens in the simulation at an instant.
+package enum ClusterEvent {
     /// A state machine asked to be woken.
     case wake(MemberLife, Machine, at: Instant)
     /// Another thread of the process tells a data plane something.
@@ -21,16 +21,8 @@ enum WorldEvent {
     case reset(Connection, Connection.Side)
     /// A client issues its next request.
     case request(client: Int)
-    /// A client of the sequences goes on.
-    case sequenceStep(client: Int)
-    /// A loader or a watcher goes on.
-    case step((World) -> Void)
-    /// A client writes what it read in vain.
-    case refill(operation: Int)
-    /// The observer looks who holds a write that it follows.
-    case lookAtWrite(Int)
-    /// The next fault of the timeline.
-    case fault(Int)
+    /// Anything else, such as the next step of a client, a fault or an inspection.
+    case step(() -> Void)
     /// The ways of a flap go down or come up again.
     case turn(flap: Int, isDown: Bool)
     /// A member starts a new life.
@@ -49,12 +41,10 @@ enum WorldEvent {
     case sweep(MemberLife)
     /// The thread for background work takes a step.
     case upkeep(MemberLife)
-    /// The omniscient observer looks at everything.
-    case observe
 }
 
 /// What a data plane is told by other threads of its process.
-enum PlaneMail {
+package enum PlaneMail {
     case ownership(Ownership)
     case wokenOutbox(Outbox)
     case compared(ComparisonResult)

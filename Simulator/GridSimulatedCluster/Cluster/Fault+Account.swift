@@ -2,9 +2,9 @@ import GridDeterminism
 
 extension Fault {
     /// The fault in words.
-    package var account: String {
+    package var summary: String {
         func names(_ indexes: [Int]) -> String {
-            indexes.map(Scenario.memberName).joined(separator: " ")
+            indexes.map(ClusterLayout.memberName).joined(separator: " ")
         }
         switch self {
         case .partition(let groups): return "partition " + groups.map(names).joined(separator: " | ")
@@ -35,8 +35,7 @@ extension Fault {
             return "slow down \(names(members)) by \(step) per event for \(length)"
         case .memoryLimit(let members, let limit):
             return "limit the memory of \(names(members)) to \(limit) bytes"
-        case .network(let conditions):
-            return "the network changes to \(conditions.account)"
+        case .network: return "the network changes"
         }
     }
 }

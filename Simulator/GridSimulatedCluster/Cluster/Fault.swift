@@ -79,7 +79,7 @@ extension [TimedFault] {
     }
 
     /// The faults by time; those of one time in the order in which they stand.
-    var sortedByTime: [TimedFault] {
+    package var sortedByTime: [TimedFault] {
         enumerated().sorted { ($0.element.at, $0.offset) < ($1.element.at, $1.offset) }.map(\.element)
     }
 }

@@ -11,32 +11,32 @@ struct GracefulLeave {
     private static let pollInterval: Duration = .milliseconds(100)
 
     private let life: MemberLife
-    private let world: World
+    private let cluster: SimulatedCluster
 
-    init(of life: MemberLife, in world: World) {
+    init(of life: MemberLife, in cluster: SimulatedCluster) {
         self.life = life
-        self.world = world
+        self.cluster = cluster
     }
 
     func begin() {
-        let end = world.now + Self.leavePatience + Self.farewellPatience
+        let end = cluster.now + Self.leavePatience + Self.farewellPatience
         life.isLeaving = true
-        world.disturb([world.members[life.member]], until: end)
-        world.driveNode(of: life) { node, moment, effects in
+        cluster.disturb([cluster.members[life.member]], until: end)
+        cluster.driveNode(of: life) { node, moment, effects in
             node.leave(handingOverFor: Self.leavePatience, at: moment, into: &effects)
         }
-        world.queue.schedule(.departure(life, patienceEndsAt: end), at: world.now)
+        cluster.queue.schedule(.departure(life, patienceEndsAt: end), at: cluster.now)
     }
 
     func finish(by end: Instant) {
-        let member = world.members[life.member]
-        let event = WorldEvent.departure(life, patienceEndsAt: end)
-        guard !life.isOver, !world.isDeferred(event, by: member, on: .control) else { return }
-        guard world.now >= end || (life.node.hasLeft && life.outboxStatistics.isEmpty) else {
-            return world.queue.schedule(event, at: world.now + Self.pollInterval)
+        let member = cluster.members[life.member]
+        let event = ClusterEvent.departure(life, patienceEndsAt: end)
+        guard !life.isOver, !cluster.isDeferred(event, by: member, on: .control) else { return }
+        guard cluster.now >= end || (life.node.hasLeft && life.outboxStatistics.isEmpty) else {
+            return cluster.queue.schedule(event, at: cluster.now + Self.pollInterval)
         }
-        world.note("\(member.name) has left", .life, by: member.index)
-        world.marks.reach(life.outboxStatistics.isEmpty ? .leftEmpty : .leftEarly)
-        world.end(member, isSilent: false)
+        cluster.note("\(member.name) has left", .life, by: member.index)
+        cluster.marks.reach(life.outboxStatistics.isEmpty ? .leftEmpty : .leftEarly)
+        cluster.end(member, isSilent: false)
     }
 }

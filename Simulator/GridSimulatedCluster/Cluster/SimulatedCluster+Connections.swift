@@ -1,13 +1,13 @@
 import GridDeterminism
 import GridIdentity
-import GridLink
+package import GridLink
 
 /// What an operating system does for its processes: connections, as far as the network lets it.
-extension World {
+extension SimulatedCluster {
     // MARK: What machines ask for
 
     /// Performs what a state machine wants from the network.
-    func perform(_ effects: [LinkEffect], of machine: Machine, _ life: MemberLife) {
+    package func perform(_ effects: [LinkEffect], of machine: Machine, _ life: MemberLife) {
         for effect in effects {
             switch effect {
             case .open(let link, let address):
@@ -46,12 +46,12 @@ extension World {
             ?? members.first { $0.nextAddress.host == host }
     }
 
-    func write(_ bytes: [UInt8], on connection: Connection, from side: Connection.Side) {
+    package func write(_ bytes: [UInt8], on connection: Connection, from side: Connection.Side) {
         let stream = connection.outgoing(side)
         recorder?.written(bytes, on: connection, from: side, at: now)
         let (writer, reader) = (connection[side].member, connection[side.other].member)
         let departure = connection[side].spend(
-            byteCount: bytes.count, perSecond: scenario.threadBytesPerSecond, at: now)
+            byteCount: bytes.count, perSecond: layout.threadBytesPerSecond, at: now)
         let isSent = connection.streams[stream].send(
             bytes, on: &network[writer, reader], at: departure, network.conditions(of: connection))
         noteBacklog(from: writer, to: reader)
@@ -66,7 +66,7 @@ extension World {
     }
 
     /// One end closes: what was written before still arrives, then the other end learns of it.
-    func close(_ connection: Connection, _ side: Connection.Side) {
+    package func close(_ connection: Connection, _ side: Connection.Side) {
         end(connection, side)
         let stream = connection.outgoing(side)
         connection.streams[stream].close(at: now, network.conditions(of: connection))
@@ -74,7 +74,7 @@ extension World {
     }
 
     /// Ends one side without telling the other.
-    func end(_ connection: Connection, _ side: Connection.Side) {
+    package func end(_ connection: Connection, _ side: Connection.Side) {
         let end = connection[side]
         if case .closed = end.phase { return }
         connection[side].phase = .closed
@@ -140,7 +140,7 @@ extension World {
         queue.schedule(.arrival(connection, stream: stream), at: max(arrival, now))
     }
 
-    func receive(_ connection: Connection, stream index: Int) {
+    package func receive(_ connection: Connection, stream index: Int) {
         connection.streams[index].isScheduled = false
         guard !connection.streams[index].isStalled else { return }
         let side = connection.reader(of: index)
@@ -168,7 +168,7 @@ extension World {
                 recorder?.arrived(byteCount: bytes.count, on: connection, stream: index, at: now)
                 network.tap?(bytes)
                 connection[side].spend(
-                    byteCount: bytes.count, perSecond: scenario.threadBytesPerSecond, at: now)
+                    byteCount: bytes.count, perSecond: layout.threadBytesPerSecond, at: now)
                 // A byte counts as sent when it is received, as if there were no buffers on the way.
                 let writer = connection[side.other]
                 if let life = writer.life, let link = writer.link {

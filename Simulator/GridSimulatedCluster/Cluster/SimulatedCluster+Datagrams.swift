@@ -1,7 +1,7 @@
 import GridDeterminism
 
 /// What the network does with datagrams: nobody sends them again, and nothing keeps them in order.
-extension World {
+extension SimulatedCluster {
     func sendDatagram(_ bytes: [UInt8], on connection: Connection, from side: Connection.Side) {
         let datagram = Datagram(bytes, on: connection, for: side.other, sentAt: now)
         recorder?.sent(datagram)
@@ -20,7 +20,7 @@ extension World {
         }
     }
 
-    func receive(_ datagram: Datagram, damagedBit: Int?) {
+    package func receive(_ datagram: Datagram, damagedBit: Int?) {
         let connection = datagram.connection
         let (end, sender) = (connection[datagram.reader], connection[datagram.reader.other].member)
         let way = network[sender, end.member]

@@ -1,10 +1,9 @@
-import GridConfiguration
 import GridDeterminism
-import GridMembership
+package import GridMembership
 import GridNode
 
 /// Whom faults concern, and for how long: these members may rightly take others for dead, or be taken for dead.
-extension World {
+extension SimulatedCluster {
     /// How long a fault is felt after it has ended: until everybody has heard what became of each suspicion.
     private static let aftermath: Duration = .seconds(30)
 
@@ -24,7 +23,7 @@ extension World {
     }
 
     /// The network is about to change, perhaps for the better.
-    func noteHamperedMembers() {
+    package func noteHamperedMembers() {
         disturb(members.filter(isHampered), until: now)
     }
 
@@ -45,11 +44,9 @@ extension World {
     }
 
     /// A member is probed at most as often as three round trips last.
-    var longestBearableDelay: Duration { membershipParameters.probeInterval / 6 }
+    package var longestBearableDelay: Duration { membershipParameters.probeInterval / 6 }
 
-    var membershipParameters: MembershipConfiguration {
-        hostedSettings.first?.membership ?? scenario.configuration.membership.parameters
-    }
+    package var membershipParameters: MembershipConfiguration { layout.settings[0].membership }
 
     /// Takes note of two members between which so much is on its way that probes come late.
     func noteBacklog(from source: Int, to target: Int) {

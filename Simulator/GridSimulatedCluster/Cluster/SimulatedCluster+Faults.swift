@@ -1,10 +1,10 @@
 import GridDeterminism
 
 /// What goes wrong.
-extension World {
-    func inflict(_ fault: Fault) {
-        note("fault: \(fault.account)", .fault)
-        model.note(fault, in: self)
+extension SimulatedCluster {
+    package func inflict(_ fault: Fault, account: String? = nil) {
+        note("fault: \(account ?? fault.summary)", .fault)
+        observer?.willInflict(fault)
         switch fault {
         case .partition(let groups): separate(groups)
         case .oneWayPartition(let sources, let targets): block(sources, targets)
@@ -56,8 +56,20 @@ extension World {
         }
     }
 
+    /// Ends all partitions, and whatever flaps, but not those of members outside the core.
+    package func heal() {
+        guard network.hasBrokenWays else { return }
+        noteHamperedMembers()
+        for source in members where source.isInCore {
+            for target in members where target.isInCore {
+                network[source.index, target.index].heal()
+            }
+        }
+        resumeStalledStreams()
+    }
+
     /// The ways go down now, and up again, and so on until they are healed.
-    func flap(_ flap: Flap) {
+    package func flap(_ flap: Flap) {
         for (source, target) in flap.ways {
             network[source, target].flap = flaps.count
             network[source, target].isDown = false

@@ -1,16 +1,16 @@
-import GridDeterminism
+package import GridDeterminism
 import GridIdentity
-import GridLink
+package import GridLink
 import GridMembership
-import GridNode
+package import GridNode
 import GridReplication
 import GridStore
 import GridVersioning
 
 /// What a driver does for state machines, and no more: report, perform, wake.
-extension World {
+extension SimulatedCluster {
     /// Something that happened to a connection of a state machine.
-    enum ConnectionEvent {
+    package enum ConnectionEvent {
         case opened(LinkID)
         case accepted(AcceptedPeer, Connection)
         case received(LinkID, [UInt8])
@@ -26,11 +26,11 @@ extension World {
         }
     }
 
-    func handle(_ event: ConnectionEvent, by machine: Machine, _ life: MemberLife) {
+    package func handle(_ event: ConnectionEvent, by machine: Machine, _ life: MemberLife) {
         guard !life.isOver else { return }
         if let number = machine.planeNumber {
-            if case .received(_, let bytes) = event {
-                processors?.spend(messageCount: 0, byteCount: bytes.count, on: number, of: life, in: self)
+            if layout.hasLimitedCapacity, case .received(_, let bytes) = event {
+                observer?.spent(messageCount: 0, byteCount: bytes.count, on: number, of: life)
             }
             drivePlane(number, of: life) { plane, moment, effects in
                 report(event, to: &plane, machine, life, at: moment, into: &effects)
@@ -41,7 +41,7 @@ extension World {
                 report(event, to: &node, machine, life, at: moment, into: &effects)
             }
             guard event.carriesMessages else { return }
-            inspector.report(
+            invariants.report(
                 .flood, FloodChecker().check(from: former, to: life.membershipTraffic, of: life.member),
                 in: self)
         }
@@ -74,7 +74,7 @@ extension World {
 
     // MARK: The control plane
 
-    func driveNode(of life: MemberLife, _ body: (inout Node, Moment, inout NodeEffects) -> Void) {
+    package func driveNode(of life: MemberLife, _ body: (inout Node, Moment, inout NodeEffects) -> Void) {
         let member = members[life.member]
         var effects = NodeEffects()
         swap(&effects, &spareNodeEffects)
@@ -90,7 +90,7 @@ extension World {
         if life.node.separationCount != separationCount {
             life.isStoreUsed = true
             epochOfViews += 1
-            inspector.gaveUp(life, in: self)
+            observer?.discardedOldEntries(of: nil, by: life)
         }
         perform(effects.links, of: .control, life)
         for change in effects.changes { noteChange(change, seenBy: life) }
@@ -99,20 +99,20 @@ extension World {
             life.isStoreUsed = true
             life.ownershipCount += 1
             life.latestOwnershipAt = now
-            observer.gained(slotCount: ownership.localSlots.subtracting(life.ownedSlots).count)
+            let gainedSlotCount = ownership.localSlots.subtracting(life.ownedSlots).count
             life.ownedSlots = ownership.localSlots
             epochOfViews += 1
             noteOwnership(ownership, of: life)
-            inspector.splits.look(at: self)
+            observer?.placed(by: life, gainedSlotCount: gainedSlotCount)
             for number in life.planes.indices { post(.ownership(ownership), to: number, of: life) }
         }
         if !effects.overdueSlots.isEmpty {
             life.isStoreUsed = true
-            inspector.gaveUp(effects.overdueSlots, by: life, in: self)
+            observer?.discardedOldEntries(of: effects.overdueSlots, by: life)
         }
         if !effects.forgottenSlots.isEmpty {
             life.isStoreUsed = true
-            inspector.forgot(effects.forgottenSlots, by: life, in: self)
+            observer?.dropped(effects.forgottenSlots, by: life)
         }
         for outbox in effects.wokenOutboxes { post(.wokenOutbox(outbox), of: life) }
         BackgroundWork(of: life, in: self).wakeIfWanted()
@@ -145,7 +145,7 @@ extension World {
 
     // MARK: The data planes
 
-    func drivePlane(
+    package func drivePlane(
         _ number: Int, of life: MemberLife, _ body: (inout DataPlane, Moment, inout DataPlaneEffects) -> Void
     ) {
         let box = life.planes[number]
@@ -156,28 +156,31 @@ extension World {
             effects.removeAll()
             swap(&effects, &sparePlaneEffects)
         }
-        let formerCount = processors == nil ? 0 : box.messageCount
+        let formerCount = layout.hasLimitedCapacity ? box.messageCount : 0
         body(&box.plane, members[life.member].moment(at: now), &effects)
-        processors?.spend(
-            messageCount: box.messageCount - formerCount, byteCount: effects.links.writtenByteCount,
-            on: number,
-            of: life, in: self)
+        if layout.hasLimitedCapacity {
+            observer?.spent(
+                messageCount: box.messageCount - formerCount, byteCount: effects.links.writtenByteCount,
+                on: number, of: life)
+        }
         perform(effects.links, of: .plane(number), life)
         for completed in effects.completed
-        where !sequences.take(completed, from: life, plane: number, in: self) && !box.calls.take(completed) {
+        where observer?.take(completed, from: life, plane: number) != true && !box.calls.take(completed) {
             guard let operation = box.operations.removeValue(forKey: completed.operation.rawValue) else {
-                inspector.report(.unknownAnswer, "\(life.id) answered an operation twice", in: self)
+                invariants.report(.unknownAnswer, "\(life.id) answered an operation twice", in: self)
                 continue
             }
-            finish(operation, with: completed.answer)
+            if !takeOutsideAnswer(completed.answer, to: operation) {
+                observer?.finish(operation, with: completed.answer)
+            }
         }
         for completed in effects.surveyed
-        where !sequences.take(completed, from: life, plane: number, in: self) && !box.calls.take(completed) {
+        where observer?.take(completed, from: life, plane: number) != true && !box.calls.take(completed) {
             finish(completed)
         }
         for message in effects.messages {
             for observer in life.channelObservers { observer(message) }
-            for observer in messageObservers { observer(message, life, self) }
+            for observer in messageObservers { observer(message, life) }
         }
         if let dissenter = effects.dissenter {
             queue.schedule(.dissent(life, dissenter), at: now + Self.mailTime)

@@ -1,4 +1,3 @@
-import GridConfiguration
 import GridDeterminism
 import GridIdentity
 import GridLink
@@ -10,15 +9,15 @@ import GridStore
 import GridVersioning
 
 /// The beginning and the end of processes.
-extension World {
+extension SimulatedCluster {
     /// How many of the first members every process has as its seed nodes.
-    static let seedNodeCount = 3
+    package static let seedNodeCount = 3
 
     /// Starts a new process of a member, with an empty store.
     ///
     /// `keepsEpoch`: whether it takes itself for the process that ran before.
-    func start(_ member: SimulatedMember, keepsEpoch: Bool = false) {
-        guard member.life == nil, !scenario.absentNodes.contains(member.index) else { return }
+    package func start(_ member: SimulatedMember, keepsEpoch: Bool = false) {
+        guard member.life == nil, !layout.absentMembers.contains(member.index) else { return }
         member.lifeCount += 1
         member.isHostDown = false
         member.forgetDeferred()
@@ -30,27 +29,27 @@ extension World {
         let store = settings.storeConfiguration(hashSeed: seeds.next())
         let life = MemberLife(
             member: member.index, number: member.lifeCount,
-            configuration: member.configuration(id, settings, store, in: scenario),
-            planeCount: scenario.planeCount, store: store,
+            configuration: member.configuration(id, settings, store, in: layout),
+            planeCount: layout.planeCount, store: store,
             clock: HybridLogicalClock(maximumOffset: settings.maximumClockOffset),
             random: SeededRandom(seed: seeds.next()), placements: placements)
         life.startedAt = now
         member.life = life
-        processors?.began(life, in: self)
         // Whoever knew the former process may not know of this one yet.
         if member.lifeCount > 1 { disturb([member], until: now) }
-        inspector.began(life)
+        invariants.began(life)
+        observer?.began(life)
         deaths.forget(member.index)
         epochOfViews += 1
         note("\(member.name) starts as \(id)", .life, by: member.index)
         record(.start, life, machine: .control)
-        let others = scenario.presentNodes.prefix(Self.seedNodeCount).map { members[$0].address }
+        let others = members.filter { !layout.absentMembers.contains($0.index) }.prefix(Self.seedNodeCount)
+            .map(\.address)
         driveNode(of: life) { node, moment, effects in node.start(seeds: others, at: moment, into: &effects) }
     }
 
     private func settings(of member: SimulatedMember) -> MemberSettings {
-        var settings =
-            hostedSettings.isEmpty ? scenario.configuration.memberSettings : hostedSettings[member.index]
+        var settings = layout.settings[member.index]
         if let limit = member.memoryLimitInBytes { settings.memoryLimitInBytes = limit }
         return settings
     }
@@ -58,9 +57,9 @@ extension World {
     /// Ends a process at once.
     ///
     /// `isSilent`: whether the whole machine is gone, so that nobody tells the peers.
-    func end(_ member: SimulatedMember, isSilent: Bool) {
+    package func end(_ member: SimulatedMember, isSilent: Bool) {
         guard let life = member.life else { return }
-        inspector.willEndLife(of: member.index, in: self)
+        observer?.willEndLife(of: member)
         markStatistics(of: life)
         life.isOver = true
         for machine in 0...life.planes.count {
@@ -68,7 +67,6 @@ extension World {
         }
         member.life = nil
         member.isHostDown = isSilent
-        releaseClients(of: member)
         member.forgetDeferred()
         epochOfViews += 1
         record(.end, life, machine: .control)
@@ -78,9 +76,7 @@ extension World {
                 if isSilent { end(connection, side) } else { close(connection, side) }
             }
         }
-        abandonOperations(of: life)
-        processors?.ended(life)
-        sequences.abandonCalls(of: life, in: self)
+        observer?.ended(life)
         for box in life.planes { box.calls.abandon() }
     }
 
@@ -90,11 +86,10 @@ extension World {
         let isDeath = if case .died = change { true } else { false }
         note(
             "\(members[life.member].name) sees: \(change.account)", isDeath ? .death : .view, by: life.member)
-        recorder?.changed(change, seenBy: life.member, in: self)
         record(.change, life, machine: .control, text: change.account)
-        inspector.memberChanged(change, seenBy: life, in: self)
+        invariants.check(change, seenBy: life, in: self)
         markChange(change, seenBy: life.member)
-        observer.memberChanged(change, seenBy: life.member, in: self)
+        observer?.changed(change, seenBy: life)
         for observer in life.memberObservers { observer(change) }
         if case .replaced(_, previous: life.id) = change {
             // The rule for a process that lost its name: start again.
@@ -114,7 +109,7 @@ extension World {
 extension SimulatedMember {
     /// The configuration of a new process.
     fileprivate func configuration(
-        _ id: NodeID, _ settings: MemberSettings, _ store: StoreConfiguration, in scenario: Scenario
+        _ id: NodeID, _ settings: MemberSettings, _ store: StoreConfiguration, in layout: ClusterLayout
     ) -> NodeConfiguration {
         guard let cluster = ClusterName("simulated") else { preconditionFailure("no name for a cluster") }
         let identity = LinkIdentity(
@@ -122,16 +117,15 @@ extension SimulatedMember {
             settings: SharedSettings(settings.placement, store))
         var configuration = settings.nodeConfiguration(identity: identity)
         configuration.zone = zone
-        if let limit = scenario.outboxKeyCount { configuration.outbox.keyCount = limit }
-        if let limit = scenario.outboxByteCount { configuration.outbox.carriedByteCount = limit }
-        if !scenario.comparesCopies { configuration.checkInterval = nil }
+        configuration.outbox = layout.outboxLimits(configuration.outbox)
+        if !layout.comparesCopies { configuration.checkInterval = nil }
         return configuration
     }
 }
 
 extension MemberChange {
     /// The change in words.
-    var account: String {
+    package var account: String {
         switch self {
         case .joined(let member): "\(member.id) joined"
         case .suspected(let member, let reason):

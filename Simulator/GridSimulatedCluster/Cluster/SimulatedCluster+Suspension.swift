@@ -3,38 +3,37 @@ import GridDeterminism
 import GridNode
 
 /// Processes that stand still, or crawl.
-extension World {
+extension SimulatedCluster {
     /// Puts an event off when its process is suspended or its thread is busy; returns whether it did.
-    func isDeferred(
-        _ event: @autoclosure () -> WorldEvent, by member: SimulatedMember, on machine: Machine
+    package func isDeferred(
+        _ event: @autoclosure () -> ClusterEvent, by member: SimulatedMember, on machine: Machine
     ) -> Bool {
         if isSuspended(member, with: event()) { return true }
         guard !member.threads.isEmpty, !member.isProceeding else { return false }
         // Requests of clients wait at the gate instead.
-        if processors != nil, case .request = event() { return false }
+        if layout.hasLimitedCapacity, case .request = event() { return false }
         return isBusy(member, machine, with: event())
     }
 
     /// Whether the process stands still; if so, the event waits until it goes on.
-    private func isSuspended(_ member: SimulatedMember, with event: @autoclosure () -> WorldEvent) -> Bool {
+    private func isSuspended(_ member: SimulatedMember, with event: @autoclosure () -> ClusterEvent) -> Bool {
         guard member.isPaused(at: now) else { return false }
         member.deferred.append(event())
         return true
     }
 
-    func pause(_ member: SimulatedMember, _ length: Duration) {
+    package func pause(_ member: SimulatedMember, _ length: Duration) {
         guard member.life != nil else { return }
         disturb([member], until: now + length)
         if !member.isPaused(at: now), let life = member.life {
             life.replica.stalls.begin(for: life.configuration.dataPlane, at: member.wall(at: now))
         }
         member.pausedUntil = max(member.pausedUntil ?? now, now + length)
-        history.longestPause = max(history.longestPause, length)
-        excuseOperations(of: member)
+        observer?.delayed(member, pause: length)
         queue.schedule(.resume(member: member.index), at: now + length)
     }
 
-    func resume(_ member: SimulatedMember) {
+    package func resume(_ member: SimulatedMember) {
         guard let end = member.pausedUntil, end <= now else { return }
         member.pausedUntil = nil
         note("\(member.name) resumes", .pause, by: member.index)
@@ -47,19 +46,19 @@ extension World {
 
     // MARK: Slowness
 
-    func slow(_ member: SimulatedMember, _ step: Duration, for length: Duration) {
+    package func slow(_ member: SimulatedMember, _ step: Duration, for length: Duration) {
         guard member.life != nil else { return }
         disturb([member], until: now + length)
         member.stepTime = step
         member.slowUntil = max(member.slowUntil ?? now, now + length)
         if member.threads.isEmpty {
-            member.threads = Array(repeating: SimulatedThread(), count: scenario.planeCount + 1)
+            member.threads = Array(repeating: SimulatedThread(), count: layout.planeCount + 1)
         }
-        excuseOperations(of: member)
+        observer?.delayed(member, pause: .zero)
     }
 
     /// Whether the thread of a machine is at something else; if so, the event waits for its turn.
-    private func isBusy(_ member: SimulatedMember, _ machine: Machine, with event: WorldEvent) -> Bool {
+    private func isBusy(_ member: SimulatedMember, _ machine: Machine, with event: ClusterEvent) -> Bool {
         let (wasEmpty, freeAt) = (
             member.threads[machine.index].waiting.isEmpty, member.threads[machine.index].freeAt
         )
@@ -78,7 +77,7 @@ extension World {
             !isSuspended(member, with: .proceed(member: member.index, machine)),
             let event = member.threads[machine.index].waiting.popFirst()
         else { return }
-        if processors == nil || !member.threads[machine.index].putsOff(event, at: now) {
+        if !layout.hasLimitedCapacity || !member.threads[machine.index].putsOff(event, at: now) {
             occupy(member, machine)
             member.isProceeding = true
             handle(event)
@@ -93,7 +92,7 @@ extension World {
 
     /// The thread of a machine turns to an event, which takes a slow process its time.
     private func occupy(_ member: SimulatedMember, _ machine: Machine) {
-        let start = processors == nil ? now : max(now, member.threads[machine.index].freeAt)
+        let start = layout.hasLimitedCapacity ? max(now, member.threads[machine.index].freeAt) : now
         member.threads[machine.index].freeAt = member.isSlow(at: now) ? start + member.stepTime : start
     }
 }

@@ -9,7 +9,7 @@ import GridStore
 import GridVersioning
 
 /// Whether a cluster has come to rest.
-extension World {
+extension SimulatedCluster {
     /// How often it is looked whether the cluster has settled.
     private static let settlingInterval: Duration = .milliseconds(100)
     /// How many sentences say at most what does not agree.
@@ -148,7 +148,7 @@ extension World {
 
 extension Instant {
     /// The seconds since the beginning, for a sentence.
-    var secondsText: String {
+    package var secondsText: String {
         let text = inSeconds.drop { $0 == " " }
         return "\(text) s"
     }

@@ -5,33 +5,24 @@ package import GridNode
 package import GridReplication
 import GridStore
 
-/// A world without a scenario: code outside of it makes the requests and the faults, and says how time passes.
+/// A cluster without a scenario: code outside of it makes the requests and the faults, and says how time passes.
 ///
-/// Time stands still between two calls. All of them see the world between two events, never within one.
-extension World {
-    /// Makes a cluster whose members have these settings and lie in these zones; nothing runs yet.
-    package convenience init(
-        hosting members: [(settings: MemberSettings, zone: String)], network: NetworkConditions, seed: UInt64
-    ) {
-        var scenario = Scenario(name: "hosted")
-        scenario.nodeCount = members.count
-        scenario.zones = members.map(\.zone)
-        scenario.network = network
-        // Everybody's clock is right until somebody sets it.
-        scenario.clockSpread = .zero
-        scenario.startInterval = .zero
-        scenario.workload.keyCount = 0
-        self.init(scenario, seed: seed)
-        hostedSettings = members.map(\.settings)
+/// Time stands still between two calls. All of them see the cluster between two events, never within one.
+extension SimulatedCluster {
+    /// Starts all members, and begins to check their invariants.
+    package func startMembers() {
+        for member in members { queue.schedule(.start(member: member.index), at: now) }
+        scheduleInspection()
+        advance(by: .zero)
     }
 
-    /// Starts all members, one shortly after the other, and lives on until the last one runs.
-    package func startMembers() {
-        for member in members {
-            queue.schedule(.start(member: member.index), at: now + scenario.startInterval * member.index)
+    private func scheduleInspection() {
+        let inspection = ClusterEvent.step { [unowned self] in
+            invariants.inspect(self)
+            sweepFilledStores()
+            scheduleInspection()
         }
-        queue.schedule(.observe, at: now + Self.observationInterval)
-        advance(by: scenario.startInterval * members.count)
+        queue.schedule(inspection, at: now + .seconds(1))
     }
 
     // MARK: Time
@@ -45,19 +36,17 @@ extension World {
     @discardableResult
     package func live(until end: Instant, orUntil isDone: () -> Bool) -> Bool {
         while !isDone() {
-            guard let event = advanceToNextEvent(notAfter: end) else {
+            guard handleNextEvent(notAfter: end) else {
                 now = max(now, end)
                 return isDone()
             }
-            eventCount += 1
-            handle(event)
         }
         return true
     }
 
     // MARK: Members
 
-    /// A process that runs: what may be known of it outside of the world.
+    /// A process that runs: what may be known of it outside of the simulation.
     package struct Process: Sendable {
         /// Which of the member's lives it is, from 1.
         package let life: Int
@@ -89,7 +78,7 @@ extension World {
     }
 
     /// The given life of a member, if it is not over.
-    func life(_ number: Int, of member: Int) -> MemberLife? {
+    package func life(_ number: Int, of member: Int) -> MemberLife? {
         members[member].life.flatMap { $0.number == number ? $0 : nil }
     }
 
@@ -111,7 +100,7 @@ extension World {
         package let condition: MembershipCondition
     }
 
-    /// Has `observer` called with every change that this life of a member sees from now on; it must not use the world.
+    /// Has `observer` called with every change that this life of a member sees from now on; it must not use the simulation.
     package func observeMembers(
         ofLife number: Int, of member: Int, _ observer: @escaping @Sendable (MemberChange) -> Void
     ) {
@@ -190,8 +179,7 @@ extension World {
     /// Lets something go wrong now, or when `delay` has passed, whatever is under way then.
     package func undergo(_ fault: Fault, after delay: Duration = .zero) {
         guard delay > .zero else { return inflict(fault) }
-        queue.schedule(.fault(timeline.count), at: now + delay)
-        timeline.append(TimedFault(at: now.elapsed(since: .zero) + delay, fault))
+        queue.schedule(.step { [unowned self] in inflict(fault) }, at: now + delay)
     }
 
     /// How the network behaves from now on.
@@ -210,9 +198,6 @@ extension World {
 
     /// Adds a line to the account.
     package func remark(_ text: String) { note(text) }
-
-    /// What must never happen and did.
-    package var violations: [Violation] { inspector.violations }
 
     /// Checks what must hold within each store.
     package func checkStores() {

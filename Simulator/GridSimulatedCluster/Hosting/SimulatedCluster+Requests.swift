@@ -6,7 +6,7 @@ package import GridReplication
 import GridStore
 package import GridVersioning
 
-/// A request of code outside of the world, which waits for its answer.
+/// A request of code outside of the simulation, which waits for its answer.
 struct OutsideRequest {
     /// Negative, to differ from the positions in the history of the clients.
     let number: Int
@@ -14,7 +14,7 @@ struct OutsideRequest {
 }
 
 /// What threads of an app do with the member in their process.
-extension World {
+extension SimulatedCluster {
     /// Carries a request out through a data plane, and lives on until it is answered.
     ///
     /// Every request is answered within its timeout; if it were not, this would end a second later all the same.
@@ -57,6 +57,17 @@ extension World {
         return write.version
     }
 
+    /// What a thread of the process does without any data plane: read and write what this node owns; `nil` when it
+    /// needs one.
+    package func answerDirectly(_ request: CacheRequest, by life: MemberLife) -> CacheAnswer? {
+        let replica = life.replica
+        let wall = members[life.member].wall(at: now)
+        life.isStoreUsed = true
+        var woken: [Outbox] = []
+        defer { for outbox in woken { post(.wokenOutbox(outbox), of: life) } }
+        return Executor(replica).answer(request, at: wall, waking: &woken)
+    }
+
     /// Takes an answer for a request from outside; returns whether it was for one.
     func takeOutsideAnswer(_ answer: CacheAnswer, to operation: Int) -> Bool {
         guard operation < 0 else { return false }
@@ -64,7 +75,7 @@ extension World {
         return true
     }
 
-    /// The keys that were changed from outside are compared when the world is to have settled.
+    /// The keys that were changed from outside are compared when the simulation is to have settled.
     private func remember(_ request: CacheRequest) {
         switch request {
         case .read, .boundedRead, .orderedRead: break
@@ -97,7 +108,7 @@ extension CacheRequest {
     }
 
     /// The key as text, not longer than a line.
-    static func text(of key: [UInt8]) -> String {
+    package static func text(of key: [UInt8]) -> String {
         let text = String(decoding: key.prefix(60), as: UTF8.self)
         return "'\(text)\(key.count > 60 ? "…" : "")'"
     }

@@ -1,14 +1,14 @@
 import GridDeterminism
-import GridNode
+package import GridNode
 package import GridReplication
 
-/// A question about all keys of code outside of the world, which waits for its answer.
+/// A question about all keys of code outside of the simulation, which waits for its answer.
 struct OutsideSurvey {
     let id: SurveyID
     var result: Result<SurveyFindings, OperationFailure>?
 }
 
-extension World {
+extension SimulatedCluster {
     /// How long every survey ends within: each member answers one question after the other, or times out.
     private static let surveyPatience: Duration = .seconds(60)
 
@@ -28,7 +28,7 @@ extension World {
     }
 
     /// Takes the end of a survey; whoever asked for another one has given up on it.
-    func finish(_ completed: CompletedSurvey) {
+    package func finish(_ completed: CompletedSurvey) {
         if completed.survey == outsideSurvey?.id { outsideSurvey?.result = completed.result }
     }
 }

@@ -28,8 +28,8 @@ package struct AgreementChecker {
     package func check(_ views: [View]) -> String? {
         guard let first = views.first else { return nil }
         for view in views {
-            let name = Scenario.memberName(view.member)
-            let firstName = Scenario.memberName(first.member)
+            let name = ClusterLayout.memberName(view.member)
+            let firstName = ClusterLayout.memberName(first.member)
             if view.placedCount != views.count {
                 return "\(name) places slots on \(view.placedCount) members, \(views.count) live"
             }

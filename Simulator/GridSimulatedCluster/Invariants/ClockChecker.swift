@@ -17,7 +17,7 @@ package struct ClockChecker {
     /// Looks at a version that a member holds: it has learned of the stamp, so its own stamps come after it.
     package func check(_ held: Version, heldBy member: Int, latest: HybridTimestamp) -> String? {
         guard held.timestamp > latest else { return nil }
-        return "\(Scenario.memberName(member)) holds \(held), and its clock is at \(latest)"
+        return "\(ClusterLayout.memberName(member)) holds \(held), and its clock is at \(latest)"
     }
 
     /// Looks at the clock of a member; returns what is wrong with it.
@@ -28,10 +28,10 @@ package struct ClockChecker {
     ) -> String? {
         defer { observations[member] = Observation(life: life, latest: latest) }
         if let former = observations[member], former.life == life, latest < former.latest {
-            return "the clock of \(Scenario.memberName(member)) went from \(former.latest) to \(latest)"
+            return "the clock of \(ClusterLayout.memberName(member)) went from \(former.latest) to \(latest)"
         }
         let lead = latest.wall.elapsed(since: wall)
         guard lead > greatestLead else { return nil }
-        return "the clock of \(Scenario.memberName(member)) leads its wall clock by \(lead)"
+        return "the clock of \(ClusterLayout.memberName(member)) leads its wall clock by \(lead)"
     }
 }

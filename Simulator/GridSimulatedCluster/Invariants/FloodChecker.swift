@@ -26,6 +26,7 @@ package struct FloodChecker {
         let receivedCount = latest.receivedCount - former.receivedCount
         let sentCount = latest.sentCount - former.sentCount
         guard sentCount > max(1, receivedCount) * Self.greatestConsequence else { return nil }
-        return "\(Scenario.memberName(member)) sent \(sentCount) messages in response to \(receivedCount)"
+        return
+            "\(ClusterLayout.memberName(member)) sent \(sentCount) messages in response to \(receivedCount)"
     }
 }

@@ -27,12 +27,13 @@ package struct QueueChecker {
     package func check(_ outbox: OutboxStatistics, from sender: Int, to receiver: String) -> String? {
         guard outbox.waitingKeyCount <= limits.keyCount + Self.flightAllowance else {
             return
-                "\(outbox.waitingKeyCount) keys are queued at \(Scenario.memberName(sender)) for \(receiver)"
+                "\(outbox.waitingKeyCount) keys are queued at \(ClusterLayout.memberName(sender)) for \(receiver)"
         }
         guard outbox.carriedByteCount >= 0,
             outbox.carriedByteCount <= limits.carriedByteCount * 2 + Self.carriageAllowance
         else {
-            return "\(outbox.carriedByteCount) bytes of hints are held at \(Scenario.memberName(sender)) for"
+            return
+                "\(outbox.carriedByteCount) bytes of hints are held at \(ClusterLayout.memberName(sender)) for"
                 + " \(receiver)"
         }
         return nil
@@ -41,12 +42,12 @@ package struct QueueChecker {
     /// Looks at the busiest machine of a working member: its operations under way and its connections.
     package func check(operationCount: Int, linkCount: Int, of member: Int) -> String? {
         guard operationCount <= maximumOperationCount else {
-            return "\(operationCount) operations are pending at \(Scenario.memberName(member))"
+            return "\(operationCount) operations are pending at \(ClusterLayout.memberName(member))"
         }
         // Each pair of machines may have a connection from either side, and another that is being given up.
         let bound = 4 * memberCount * planeCount + 8
         guard linkCount > bound else { return nil }
-        return "a machine of \(Scenario.memberName(member)) has \(linkCount) connections"
+        return "a machine of \(ClusterLayout.memberName(member)) has \(linkCount) connections"
     }
 
     /// How long something may wait in an outbox of a member that rests: owners never cease to compare a few slots at a time
@@ -58,7 +59,7 @@ package struct QueueChecker {
         _ outbox: OutboxStatistics, after time: Duration, from sender: Int, to receiver: String
     ) -> String? {
         guard !outbox.isEmpty, time > Self.patience else { return nil }
-        let name = Scenario.memberName(sender)
+        let name = ClusterLayout.memberName(sender)
         return "queued at \(name) for \(receiver): \(outbox.waitingKeyCount) keys,"
             + " \(outbox.waitingSlotCount) slots, \(outbox.batchesInFlight) batches in flight"
     }

@@ -1,5 +1,5 @@
 /// Who takes whom for dead.
-struct DeathLedger {
+package struct DeathLedger {
     private let memberCount: Int
     /// Whether the member of the row takes the member of the column for dead.
     private var isDead: [Bool]
@@ -40,7 +40,7 @@ struct DeathLedger {
     }
 
     /// A new process of `observer` knows nothing.
-    mutating func forget(_ observer: Int) {
+    package mutating func forget(_ observer: Int) {
         for subject in 0..<memberCount {
             isDead[observer * memberCount + subject] = false
             isMutual[min(observer, subject) * memberCount + max(observer, subject)] = false

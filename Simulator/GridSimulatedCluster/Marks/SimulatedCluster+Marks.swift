@@ -2,13 +2,13 @@ import GridIdentity
 import GridLink
 import GridMembership
 import GridNode
-import GridReplication
+package import GridReplication
 import GridStore
 
 /// What of the rare states was reached.
-extension World {
-    /// Adds what a life came to, as it ends or the world does.
-    func markStatistics(of life: MemberLife) {
+extension SimulatedCluster {
+    /// Adds what a life came to, as it ends or the simulation does.
+    package func markStatistics(of life: MemberLife) {
         let membership = life.node.membershipStatistics
         marks.reach(.suspicionRefuted, count: membership.refutationCount)
         marks.reach(.relayRefused, count: membership.refusedRelayCount)
@@ -56,7 +56,7 @@ extension World {
         }
     }
 
-    func markAnswer(_ answer: CacheAnswer, to request: CacheRequest) {
+    package func markAnswer(_ answer: CacheAnswer, to request: CacheRequest) {
         if case .boundedRead = request, case .found = answer { marks.reach(.stalenessProven) }
         guard case .failed(let failure) = answer else { return }
         switch failure {

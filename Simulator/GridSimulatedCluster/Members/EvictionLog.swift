@@ -1,20 +1,20 @@
 import GridCollections
-import GridIdentity
+package import GridIdentity
 import GridNode
 import GridStore
-import GridVersioning
+package import GridVersioning
 
 /// In which slots a store has evicted, and when: an eviction excuses nothing outside its slot.
 ///
 /// The slot is the unit because an owner also refuses entries of a slot that are older than what it has evicted there.
-final class EvictionLog: Sendable {
-    struct Entry {
+package final class EvictionLog: Sendable {
+    package struct Entry {
         /// How many entries of the slot were evicted, or dropped after their expiry.
-        var count = 0
+        package var count = 0
         /// What the member's clock had come to at the latest of them; no later version was dropped.
-        var clock = HybridTimestamp.zero
+        package var clock = HybridTimestamp.zero
         /// The same, without the entries that had expired.
-        var clockOfLiveEntry: HybridTimestamp?
+        package var clockOfLiveEntry: HybridTimestamp?
     }
 
     private let entries = Locked<[UInt16: Entry]>([:])
@@ -34,5 +34,5 @@ final class EvictionLog: Sendable {
         }
     }
 
-    subscript(slot: KeySlot) -> Entry { entries.withLock { $0[slot.index] ?? Entry() } }
+    package subscript(slot: KeySlot) -> Entry { entries.withLock { $0[slot.index] ?? Entry() } }
 }

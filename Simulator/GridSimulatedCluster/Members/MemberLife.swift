@@ -1,20 +1,20 @@
-import GridDeterminism
-import GridIdentity
-import GridLink
+package import GridDeterminism
+package import GridIdentity
+package import GridLink
 import GridMembership
-import GridNode
-import GridReplication
-import GridStore
-import GridVersioning
+package import GridNode
+package import GridReplication
+package import GridStore
+package import GridVersioning
 
 /// Names one state machine of a member: the control plane, or a data plane by its number.
-struct Machine: Hashable {
+package struct Machine: Hashable {
     /// 0 for the control plane, 1 and up for the data planes.
-    let index: Int
+    package let index: Int
 
-    static let control = Machine(index: 0)
+    package static let control = Machine(index: 0)
 
-    static func plane(_ number: Int) -> Machine { Machine(index: number + 1) }
+    package static func plane(_ number: Int) -> Machine { Machine(index: number + 1) }
 
     /// The number of the data plane, or `nil` for the control plane.
     var planeNumber: Int? { index == 0 ? nil : index - 1 }
@@ -22,16 +22,16 @@ struct Machine: Hashable {
 
 /// One life of a member, from its start to its crash: the state machines, and what a driver must remember.
 ///
-/// What every event uses goes without checks for overlapping changes; see `World` for why.
-final class MemberLife {
+/// What every event uses goes without checks for overlapping changes; see `SimulatedCluster` for why.
+package final class MemberLife {
     /// A data plane in a box, because an array cannot hold something noncopyable.
-    final class PlaneBox {
-        @safe @exclusivity(unchecked) var plane: DataPlane
+    package final class PlaneBox {
+        @safe @exclusivity(unchecked) package var plane: DataPlane
         /// The history numbers of the operations under way.
-        @safe @exclusivity(unchecked) var operations: [UInt64: Int] = [:]
+        @safe @exclusivity(unchecked) package var operations: [UInt64: Int] = [:]
         /// When the last message of another thread reaches the plane; they stay in order.
         @safe @exclusivity(unchecked) var latestMail = Instant.zero
-        let calls = PlaneCalls()
+        package let calls = PlaneCalls()
 
         init(_ plane: consuming DataPlane) {
             self.plane = plane
@@ -44,67 +44,67 @@ final class MemberLife {
     }
 
     /// An outbox in which something may wait.
-    struct BusyOutbox {
-        let outbox: Outbox
+    package struct BusyOutbox {
+        package let outbox: Outbox
         /// When nothing was seen to wait in it.
-        fileprivate(set) var wasEmptyAt: Instant
+        package fileprivate(set) var wasEmptyAt: Instant
     }
 
-    let member: Int
+    package let member: Int
     /// Which of the member's lives it is, from 1.
-    let number: Int
+    package let number: Int
     /// Whether it has ever stood still, or taken part with no more than half of the members.
-    var hasBeenApart = false
+    package var hasBeenApart = false
     /// When it last took each member back that it had declared dead.
-    var returnTimes: [NodeID: Instant] = [:]
-    var startedAt = Instant.zero
+    package var returnTimes: [NodeID: Instant] = [:]
+    package var startedAt = Instant.zero
     /// Whether the process has been told to leave.
-    var isLeaving = false
-    let identity: LinkIdentity
-    let replica: Replica
-    let evictions: EvictionLog
-    let configuration: NodeConfiguration
-    @safe @exclusivity(unchecked) var node: Node
-    let planes: [PlaneBox]
+    package var isLeaving = false
+    package let identity: LinkIdentity
+    package let replica: Replica
+    package let evictions: EvictionLog
+    package let configuration: NodeConfiguration
+    @safe @exclusivity(unchecked) package var node: Node
+    package let planes: [PlaneBox]
     /// Which data plane gets the next accepted connection.
     private var nextPlane = 0
     /// The connections of each machine by link.
     @safe @exclusivity(unchecked) private var connections: [ConnectionTable]
     /// When each machine wants to be woken, and when it will be, a little later.
     @safe @exclusivity(unchecked) var deadlines: [Instant?]
-    @safe @exclusivity(unchecked) var wakes: [Instant?]
+    @safe @exclusivity(unchecked) package var wakes: [Instant?]
     /// When each machine has done with the bytes that it has written and read.
     lazy var threadsFreeAt = [Instant](repeating: .zero, count: planes.count + 1)
     /// Whether the life is over.
-    @safe @exclusivity(unchecked) var isOver = false
+    @safe @exclusivity(unchecked) package var isOver = false
     /// Whether anybody has used the store since it was looked at.
     @safe @exclusivity(unchecked) var isStoreUsed = true
     /// Whether anybody has used the store since its invariants were checked.
     private var isStoreUnchecked = true
     /// What the store was last seen to hold and to have done.
-    private(set) var storeStatistics = StoreStatistics()
+    package private(set) var storeStatistics = StoreStatistics()
     /// What the clock had come to when the store was last seen to have dropped something for lack of room.
     ///
     /// Whoever holds a version knows of its stamp, so no later one can have been dropped.
-    private(set) var latestEvictionStamp: HybridTimestamp?
+    package private(set) var latestEvictionStamp: HybridTimestamp?
     /// Whether expired entries are being looked for: while there are entries.
     var isBeingSwept = false
     /// The outboxes whose flushers were woken, until they are seen to rest.
-    private(set) var busyOutboxes: [BusyOutbox] = []
+    package private(set) var busyOutboxes: [BusyOutbox] = []
     /// Who the node says it is, how often it contradicted others, and a fingerprint of the members as it sees them.
     ///
     /// Kept beside the node, of which whoever reads anything copies everything.
-    @safe @exclusivity(unchecked) private(set) var id: NodeID
-    @safe @exclusivity(unchecked) private(set) var incarnation: UInt64
-    @safe @exclusivity(unchecked) private(set) var viewHash: UInt64
+    @safe @exclusivity(unchecked) package private(set) var id: NodeID
+    @safe @exclusivity(unchecked) package private(set) var incarnation: UInt64
+    @safe @exclusivity(unchecked) package private(set) var viewHash: UInt64
     @safe @exclusivity(unchecked) private(set) var viewRevision: UInt64
     /// How many ownerships the node has published, and when the last one.
-    var ownershipCount = 0
+    package var ownershipCount = 0
     var latestOwnershipAt = Instant.zero
-    var ownedSlots = SlotSet()
+    package var ownedSlots = SlotSet()
     /// Whether the node has ever placed slots on another member, too: before that nobody knows of it.
-    var hasMetOthers = false
-    /// Code outside of the world that wants to know what the process sees.
+    package var hasMetOthers = false
+    /// Code outside of the simulation that wants to know what the process sees.
     var memberObservers: [@Sendable (MemberChange) -> Void] = []
     var channelObservers: [@Sendable (ChannelMessage) -> Void] = []
 
@@ -138,7 +138,7 @@ final class MemberLife {
         wakes = Array(repeating: nil, count: planeCount + 1)
     }
 
-    var origin: OriginTag { OriginTag(of: identity.node) }
+    package var origin: OriginTag { OriginTag(of: identity.node) }
 
     /// The machine that takes over an accepted connection of `lane`.
     func acceptor(of lane: Lane) -> Machine {
@@ -151,7 +151,7 @@ final class MemberLife {
     }
 
     /// Looks at the store, if anybody has used it since it was looked at.
-    func noteStoreStatistics() {
+    package func noteStoreStatistics() {
         guard isStoreUsed else { return }
         isStoreUsed = false
         isStoreUnchecked = true
@@ -161,7 +161,7 @@ final class MemberLife {
     }
 
     /// Traps when a component of the control plane or of a data plane contradicts itself.
-    func checkInvariants() {
+    package func checkInvariants() {
         node.checkInvariants()
         for box in planes { box.plane.checkInvariants() }
     }
@@ -174,16 +174,18 @@ final class MemberLife {
     }
 
     /// How many entries and deletions the store was seen to have dropped for lack of room.
-    var evictionCount: UInt64 { storeStatistics.evictionCount + storeStatistics.evictedTombstoneCount }
+    package var evictionCount: UInt64 {
+        storeStatistics.evictionCount + storeStatistics.evictedTombstoneCount
+    }
 
     /// Whether the store was seen to have dropped entries for lack of room.
-    var hasLackedRoom: Bool { evictionCount > 0 }
+    package var hasLackedRoom: Bool { evictionCount > 0 }
 
-    /// Whether the store was seen to hold anything.
-    var hasEntries: Bool { storeStatistics.liveEntryCount + storeStatistics.tombstoneCount > 0 }
+    /// Whether the store holds anything, flushed entries included.
+    package var hasEntries: Bool { !replica.store.isEmpty }
 
     /// The connection that a machine knows as `link`, and the end at which the machine is.
-    func connection(of link: LinkID, _ machine: Machine) -> (Connection, Connection.Side)? {
+    package func connection(of link: LinkID, _ machine: Machine) -> (Connection, Connection.Side)? {
         connections[machine.index][link]
     }
 
@@ -191,7 +193,7 @@ final class MemberLife {
         connections[machine.index].insert(connection, side, as: link)
     }
 
-    func forget(_ link: LinkID, _ machine: Machine) {
+    package func forget(_ link: LinkID, _ machine: Machine) {
         connections[machine.index].remove(link)
     }
 
@@ -219,7 +221,7 @@ final class MemberLife {
     var greatestOperationCount: Int { planes.reduce(0) { max($0, $1.plane.operationCount) } }
 
     /// Whether for so long the node has published no ownership and has not been handed any slots.
-    func hasRested(for time: Duration, at now: Instant) -> Bool {
+    package func hasRested(for time: Duration, at now: Instant) -> Bool {
         max(latestOwnershipAt, replica.slots.latestHandOverAt) + time <= now
     }
 
@@ -239,7 +241,7 @@ final class MemberLife {
     /// Looks which outboxes are empty.
     ///
     /// Forgets those that rest, which change only after their flushers are woken, and those that were dropped.
-    func lookAtOutboxes(at now: Instant) {
+    package func lookAtOutboxes(at now: Instant) {
         let present = replica.ownership.outboxes
         busyOutboxes.removeAll { busy in
             busy.outbox.isAtRest || !present.contains { $0 === busy.outbox }
@@ -250,7 +252,7 @@ final class MemberLife {
     }
 
     /// What waits for other members, added up.
-    var outboxStatistics: OutboxStatistics {
+    package var outboxStatistics: OutboxStatistics {
         var total = OutboxStatistics()
         for outbox in replica.ownership.outboxes.compactMap({ $0 }) {
             let one = outbox.statistics

@@ -1,24 +1,24 @@
-import GridDeterminism
-import GridIdentity
+package import GridDeterminism
+package import GridIdentity
 import GridNode
 
 /// One member over all its lives: its name, its address, its clock, and the process that runs now.
 ///
-/// What every event uses goes without checks for overlapping changes; see `World` for why.
-final class SimulatedMember {
-    let index: Int
-    let name: String
+/// What every event uses goes without checks for overlapping changes; see `SimulatedCluster` for why.
+package final class SimulatedMember {
+    package let index: Int
+    package let name: String
     /// Where the member listens.
-    var address: NodeAddress
+    package var address: NodeAddress
     /// Where the member listens from its next start on.
     var nextAddress: NodeAddress
-    let zone: String
+    package let zone: String
     /// The running process, or `nil` when it crashed.
-    @safe @exclusivity(unchecked) var life: MemberLife?
+    @safe @exclusivity(unchecked) package var life: MemberLife?
     /// How many lives there were.
     var lifeCount = 0
     /// The epoch with which the latest process started.
-    var epoch: UInt64 = 0
+    package var epoch: UInt64 = 0
     /// How far the wall clock is from true time, in milliseconds.
     @safe @exclusivity(unchecked) var clockOffset: Int64
     let initialClockOffset: Int64
@@ -30,7 +30,7 @@ final class SimulatedMember {
     /// The latest step ahead while the process runs: by how many milliseconds, and when.
     private var stepAhead: (milliseconds: Int64, at: Instant)?
     /// Until when the process is suspended; it misses everything, and catches up afterwards.
-    @safe @exclusivity(unchecked) var pausedUntil: Instant?
+    @safe @exclusivity(unchecked) package var pausedUntil: Instant?
     /// Since when the monotonic clock stands still, too; that lasts as long as the pause.
     @safe @exclusivity(unchecked) private var suspension: (since: Instant, isReported: Bool)?
     /// How far the monotonic clock is behind true time, by the suspensions that have ended.
@@ -38,21 +38,21 @@ final class SimulatedMember {
     /// The part of that which the operating system knows of.
     private var reportedStoppedTime = Duration.zero
     /// What could not happen because of the pause, in order.
-    var deferred: [WorldEvent] = []
+    package var deferred: [ClusterEvent] = []
     /// How long every event occupies a thread while the process is slow.
     var stepTime: Duration = .zero
-    @safe @exclusivity(unchecked) var slowUntil: Instant?
+    @safe @exclusivity(unchecked) package var slowUntil: Instant?
     /// The threads of a process that is or was slow, by machine.
-    var threads: [SimulatedThread] = []
+    package var threads: [SimulatedThread] = []
     /// Whether an event is being handled that has waited for its thread.
     @safe @exclusivity(unchecked) var isProceeding = false
     /// The limit of the store from the next start on, if it is not that of the settings.
-    var memoryLimitInBytes: Int?
+    package var memoryLimitInBytes: Int?
     /// Whether the machine as a whole is gone, so that nobody refuses what is sent to it.
     @safe @exclusivity(unchecked) var isHostDown = false
     /// Whether the member is repaired when the faults end.
-    var isInCore = true
-    /// Until when what has disturbed the member is felt; see ``World/isDisturbed(_:)``.
+    package var isInCore = true
+    /// Until when what has disturbed the member is felt; see ``SimulatedCluster/isDisturbed(_:)``.
     var disturbedUntil = Instant.zero
 
     init(index: Int, name: String, zone: String, clockOffset: Int64) {
@@ -69,7 +69,7 @@ final class SimulatedMember {
     }
 
     /// What time the member goes by at `now`: its wall clock, unless its process follows the cluster's time.
-    func wall(at now: Instant) -> WallTime { moment(at: now).wall }
+    package func wall(at now: Instant) -> WallTime { moment(at: now).wall }
 
     /// What the wall clock of the machine says.
     private func reading(at now: Instant) -> WallTime {
@@ -77,7 +77,7 @@ final class SimulatedMember {
         return WallTime(milliseconds: UInt64(max(0, milliseconds)))
     }
 
-    func moment(at now: Instant) -> Moment {
+    package func moment(at now: Instant) -> Moment {
         let moment = Moment(instant: instant(at: now), wall: reading(at: now))
         return life?.replica.clusterTime.adjust(moment) ?? moment
     }
@@ -132,7 +132,7 @@ final class SimulatedMember {
     }
 
     /// Sets the wall clock to what it was meant to be.
-    func setClock(at now: Instant) {
+    package func setClock(at now: Instant) {
         drift(by: 0, from: now)
         if clockOffset != initialClockOffset { stepClock(by: initialClockOffset - clockOffset, at: now) }
     }
@@ -151,10 +151,10 @@ final class SimulatedMember {
         slowUntil = nil
     }
 
-    func isSlow(at now: Instant) -> Bool { slowUntil.map { $0 > now } ?? false }
+    package func isSlow(at now: Instant) -> Bool { slowUntil.map { $0 > now } ?? false }
 
-    func isPaused(at now: Instant) -> Bool { pausedUntil.map { $0 > now } ?? false }
+    package func isPaused(at now: Instant) -> Bool { pausedUntil.map { $0 > now } ?? false }
 
-    /// The true time at which every world begins, in milliseconds since 1970.
+    /// The true time at which every simulation begins, in milliseconds since 1970.
     private static let origin: Int64 = 1_700_000_000_000
 }

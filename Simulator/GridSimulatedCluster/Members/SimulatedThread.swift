@@ -1,19 +1,21 @@
-import GridCollections
-import GridDeterminism
+package import GridCollections
+package import GridDeterminism
 
 /// A thread of a slow or busy process: what it is at, and what waits for it.
-struct SimulatedThread {
+package struct SimulatedThread {
     /// When the thread has done what it is at.
-    var freeAt = Instant.zero
+    package var freeAt = Instant.zero
     /// What happened meanwhile, in order.
-    var waiting = Queue<WorldEvent>()
+    package var waiting = Queue<ClusterEvent>()
     /// Whether its timer has been late, and waits behind the input that had come by then.
     private var hasPutOffTimer = false
     /// For how long its timer has had to wait at most.
-    private(set) var longestTimerDelay = Duration.zero
+    package private(set) var longestTimerDelay = Duration.zero
+
+    package init() {}
 
     /// As in the real driver, a late timer waits once more, so that answers that have come are not taken for missing.
-    mutating func putsOff(_ event: WorldEvent, at now: Instant) -> Bool {
+    mutating func putsOff(_ event: ClusterEvent, at now: Instant) -> Bool {
         guard case .wake(_, _, let time) = event else { return false }
         longestTimerDelay = max(longestTimerDelay, now.elapsed(since: time))
         hasPutOffTimer = !hasPutOffTimer && now > time + .milliseconds(10)

@@ -2,19 +2,19 @@ import GridDeterminism
 import GridLink
 
 /// One simulated TCP connection: two ends, and an ordered stream of bytes in each direction.
-final class Connection {
+package final class Connection {
     /// The two ends.
-    enum Side: Int {
+    package enum Side: Int {
         /// The one that connected.
         case client = 0
         /// The one that accepted.
         case server = 1
 
-        var other: Side { self == .client ? .server : .client }
+        package var other: Side { self == .client ? .server : .client }
     }
 
     /// What becomes of a connection whose bytes are held back.
-    enum StallFate {
+    package enum StallFate {
         /// The bytes arrive late, once the way is open again.
         case survives
         /// Both ends are told that the connection is broken, if they still care by then.
@@ -23,24 +23,24 @@ final class Connection {
         case isForgotten
     }
 
-    // Every event uses these two; see `World` for why they go without checks.
+    // Every event uses these two; see `SimulatedCluster` for why they go without checks.
 
     /// In the order of ``Side``.
     @safe @exclusivity(unchecked) private(set) var ends: InlineArray<2, End>
     /// The way from the client to the server, then the way back.
     @safe @exclusivity(unchecked) var streams: InlineArray<2, ByteStream>
 
-    let number: Int
+    package let number: Int
     /// Which of the connections from the client's to the server's node it is: names its random decisions.
     let ordinal: UInt64
     /// The address to which the client connects.
-    var host = ""
+    package var host = ""
     /// How often the request to connect was sent.
-    var requestCount = 0
+    package var requestCount = 0
     /// What the server knows of the stranger that greets it.
     var handshake: InboundHandshake?
     /// Decided when the connection stalls for the first time.
-    var fate: StallFate?
+    package var fate: StallFate?
 
     init(number: Int, ordinal: UInt64, client: Int, server: Int, random: KeyedRandom) {
         self.number = number
@@ -53,7 +53,7 @@ final class Connection {
     }
 
     /// One end of the connection.
-    struct End {
+    package struct End {
         enum Phase {
             /// Does not exist yet.
             case absent
@@ -67,10 +67,10 @@ final class Connection {
         }
 
         /// The index of the member.
-        let member: Int
+        package let member: Int
         /// Which life of the member, once the end exists.
-        var life: MemberLife?
-        var machine = Machine.control
+        package var life: MemberLife?
+        package var machine = Machine.control
         /// How the machine calls it.
         var link: LinkID?
         var phase = Phase.absent
@@ -78,19 +78,19 @@ final class Connection {
         var datagramCount: UInt64 = 0
     }
 
-    subscript(side: Side) -> End {
+    package subscript(side: Side) -> End {
         _read { yield ends[side.rawValue] }
         _modify { yield &ends[side.rawValue] }
     }
 
-    /// Lets go of the processes at both ends, because the world ends.
+    /// Lets go of the processes at both ends, because the simulation ends.
     func forgetLives() {
         for index in ends.indices { ends[index].life = nil }
     }
 
     /// The stream in which `side` writes.
-    func outgoing(_ side: Side) -> Int { side.rawValue }
+    package func outgoing(_ side: Side) -> Int { side.rawValue }
 
     /// The side that reads from a stream.
-    func reader(of stream: Int) -> Side { stream == 0 ? .server : .client }
+    package func reader(of stream: Int) -> Side { stream == 0 ? .server : .client }
 }

@@ -1,12 +1,12 @@
-import GridDeterminism
+package import GridDeterminism
 
 /// One datagram of a connection: it arrives as a whole, late, damaged, twice or never, and waits for no other.
-final class Datagram {
-    let connection: Connection
+package final class Datagram {
+    package let connection: Connection
     /// The end that it is for.
-    let reader: Connection.Side
-    let sentAt: Instant
-    let bytes: [UInt8]
+    package let reader: Connection.Side
+    package let sentAt: Instant
+    package let bytes: [UInt8]
     /// Whether a copy of it has arrived.
     var hasArrived = false
 
@@ -18,7 +18,7 @@ final class Datagram {
     }
 
     /// The bytes as they arrive with one bit inverted, or as they were sent without one.
-    func bytes(damagedAt bit: Int?) -> [UInt8] {
+    package func bytes(damagedAt bit: Int?) -> [UInt8] {
         guard let bit else { return bytes }
         var damaged = bytes
         damaged[bit / 8] ^= 1 << UInt8(bit % 8)

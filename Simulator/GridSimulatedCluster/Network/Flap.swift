@@ -21,7 +21,7 @@ package struct Flap: Hashable, Sendable {
     }
 
     /// Every direction that fails, as a source and a target.
-    var ways: [(Int, Int)] {
+    package var ways: [(Int, Int)] {
         let there = sources.flatMap { source in targets.filter { $0 != source }.map { (source, $0) } }
         return isOneWay ? there : there + there.map { ($1, $0) }
     }

@@ -1,12 +1,12 @@
-import GridDeterminism
+package import GridDeterminism
 
 /// The ways between members: which are open, and how they behave.
-struct Network {
-    var conditions: NetworkConditions
+package struct Network {
+    package var conditions: NetworkConditions
     /// Sees all bytes that arrive on connections.
-    var tap: (([UInt8]) -> Void)?
+    package var tap: (([UInt8]) -> Void)?
     /// Every connection that has not ended on both sides.
-    private(set) var connections: [Connection] = []
+    package private(set) var connections: [Connection] = []
     /// The longest ``Way/zoneDelay``.
     private(set) var longestZoneDelay = Duration.zero
     private let memberCount: Int
@@ -24,20 +24,20 @@ struct Network {
         ways = Array(repeating: Way(), count: memberCount * memberCount)
     }
 
-    subscript(source: Int, target: Int) -> Way {
+    package subscript(source: Int, target: Int) -> Way {
         get { ways[source * memberCount + target] }
         _modify { yield &ways[source * memberCount + target] }
     }
 
     /// How the network behaves between the ends of a connection.
-    func conditions(of connection: Connection) -> NetworkConditions {
+    package func conditions(of connection: Connection) -> NetworkConditions {
         var conditions = conditions
         conditions.zoneDelay = self[connection[.client].member, connection[.server].member].zoneDelay
         return conditions
     }
 
     /// Gives the ways their delays, of at most `limit`; `zones` has that of each member.
-    mutating func delay(_ zones: [String], by delays: ZoneDelays, atMost limit: Duration? = nil) {
+    package mutating func delay(_ zones: [String], by delays: ZoneDelays, atMost limit: Duration? = nil) {
         guard delays != ZoneDelays() else { return }
         for index in ways.indices {
             let delay = delays.delay(between: zones[index / memberCount], zones[index % memberCount])
@@ -47,19 +47,19 @@ struct Network {
     }
 
     /// How many bytes were sent from one zone to another; `zones` has that of each member.
-    func byteCount(between zones: [String]) -> Int {
+    package func byteCount(between zones: [String]) -> Int {
         ways.indices.reduce(0) { sum, index in
             zones[index / memberCount] == zones[index % memberCount] ? sum : sum + ways[index].sentByteCount
         }
     }
 
-    func isOpen(from source: Int, to target: Int) -> Bool { !self[source, target].isBlocked }
+    package func isOpen(from source: Int, to target: Int) -> Bool { !self[source, target].isBlocked }
 
     /// Whether there is anything to heal.
-    var hasBrokenWays: Bool { ways.contains { $0.isCut || $0.flap != nil } }
+    package var hasBrokenWays: Bool { ways.contains { $0.isCut || $0.flap != nil } }
 
     /// Whether everybody reaches everybody at once.
-    func isWhole(at now: Instant) -> Bool { !ways.contains { $0.isBlocked || $0.cloggedUntil > now } }
+    package func isWhole(at now: Instant) -> Bool { !ways.contains { $0.isBlocked || $0.cloggedUntil > now } }
 
     mutating func connect(from client: Int, to server: Int) -> Connection {
         defer {
@@ -76,7 +76,7 @@ struct Network {
     }
 
     /// The random decisions about one connection.
-    func stream(_ concern: KeyedRandom.Concern, _ connection: Connection) -> RandomStream {
+    package func stream(_ concern: KeyedRandom.Concern, _ connection: Connection) -> RandomStream {
         random.stream(
             concern, UInt64(connection[.client].member), UInt64(connection[.server].member),
             connection.ordinal)
@@ -99,7 +99,7 @@ struct Network {
 
 extension Connection.End {
     /// Whether nothing will ever happen at this end any more.
-    var isEnded: Bool {
+    package var isEnded: Bool {
         switch phase {
         case .closed: true
         case .absent, .connecting, .greeting, .open: false

@@ -48,12 +48,12 @@ package struct NetworkConditions: Hashable, Sendable {
     /// How long a segment is at most.
     static let maximumSegmentByteCount = 64 << 10
     /// How many mean delays a detour is long at most.
-    static let longestDetour = 20
+    package static let longestDetour = 20
 }
 
 extension NetworkConditions {
     /// How long a packet takes from one node to another.
-    func delay(_ chance: inout RandomStream) -> Duration {
+    package func delay(_ chance: inout RandomStream) -> Duration {
         let (least, mean) = (zoneDelay + minimumDelay, meanDelay - minimumDelay)
         return switch delayDistribution {
         case .constant: least + mean

@@ -1,9 +1,9 @@
 /// Logarithms and powers to the base two, in integers, so that every platform agrees bit for bit.
-enum BinaryLogarithm {
+package enum BinaryLogarithm {
     /// log₂ `value`, rounded down to so many binary digits behind the point, in units of the last of them.
     ///
     /// Each squaring of the mantissa gives the next digit.
-    static func of(_ value: UInt64, digitCount: UInt64 = 32) -> UInt64 {
+    package static func of(_ value: UInt64, digitCount: UInt64 = 32) -> UInt64 {
         precondition(value > 0, "the logarithm of zero")
         let whole = UInt64(63 - value.leadingZeroBitCount)
         // In [1, 2), with 31 digits behind the point.
@@ -20,7 +20,7 @@ enum BinaryLogarithm {
     }
 
     /// `scale` · 2^-`exponent`, with the exponent in units of 2⁻³².
-    static func inversePower(_ exponent: UInt64, scaling scale: UInt64) -> UInt64 {
+    package static func inversePower(_ exponent: UInt64, scaling scale: UInt64) -> UInt64 {
         var power = scale
         for (digit, root) in inverseRoots.enumerated() where exponent & 1 << UInt64(31 - digit) != 0 {
             power = power.multipliedFullWidth(by: root).high

@@ -58,7 +58,7 @@ package struct RandomStream: Sendable {
     private let key: UInt64
     private var counter: UInt64 = 0
 
-    init(key: UInt64) {
+    package init(key: UInt64) {
         self.key = key
     }
 

@@ -2,16 +2,18 @@
 ///
 /// Every event goes into it, with all the bytes that arrived, so it has to be quick. A step is a bijection of the
 /// former state for each word: two runs that differ in one word never have the same digest right after it.
-struct RunDigest {
-    private(set) var value: UInt64 = 0x9E37_79B9_7F4A_7C15
+package struct RunDigest {
+    package private(set) var value: UInt64 = 0x9E37_79B9_7F4A_7C15
 
-    mutating func combine(_ word: UInt64) {
+    package init() {}
+
+    package mutating func combine(_ word: UInt64) {
         let mixed = (value ^ word) &* 0xBF58_476D_1CE4_E5B9
         value = mixed ^ mixed >> 32
     }
 
     /// Combines the count of `bytes`, then the bytes.
-    mutating func combine(_ bytes: Span<UInt8>) {
+    package mutating func combine(_ bytes: Span<UInt8>) {
         combine(UInt64(bytes.count))
         // The bytes are valid during the call, and a load ends before `count`.
         unsafe bytes.withUnsafeBytes { bytes in
@@ -29,7 +31,7 @@ struct RunDigest {
     }
 
     /// Combines the UTF-8 bytes of `text`.
-    mutating func combine(_ text: String) {
+    package mutating func combine(_ text: String) {
         for byte in text.utf8 { combine(UInt64(byte)) }
     }
 }

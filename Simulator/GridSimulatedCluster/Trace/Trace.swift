@@ -1,10 +1,10 @@
 import GridCollections
-import GridDeterminism
+package import GridDeterminism
 
 /// What happened, in three forms: a digest of everything, a short account for people, and the last events.
-struct Trace {
+package struct Trace {
     /// What is recorded.
-    enum Kind: UInt8 {
+    package enum Kind: UInt8 {
         case start = 1
         case end
         case wake
@@ -30,10 +30,10 @@ struct Trace {
     }
 
     /// All that was recorded, in order: equal runs have equal digests.
-    private(set) var digest = RunDigest()
+    package private(set) var digest = RunDigest()
     private var latest: [Occurrence] = []
     private var latestPosition = 0
-    private(set) var notes: [TimelineEntry] = []
+    package private(set) var notes: [TimelineEntry] = []
     /// How many notes were taken of each kind, in the order of `TimelineEntry.Kind`.
     private var noteCounts = [Int](repeating: 0, count: TimelineEntry.Kind.allCases.count)
     private let sink: ((TraceEvent) -> Void)?
@@ -47,7 +47,7 @@ struct Trace {
         self.sink = sink
     }
 
-    mutating func record(
+    package mutating func record(
         _ kind: Kind, at time: Instant, member: Int, machine: Machine, peer: Int? = nil, bytes: [UInt8] = [],
         text: String = ""
     ) {
@@ -68,12 +68,12 @@ struct Trace {
     }
 
     /// Adds numbers that describe the state of something to the digest.
-    mutating func record(state words: [UInt64], at time: Instant) {
+    package mutating func record(state words: [UInt64], at time: Instant) {
         digest.combine(time.nanoseconds)
         for word in words { digest.combine(word) }
     }
 
-    mutating func note(_ entry: TimelineEntry) {
+    package mutating func note(_ entry: TimelineEntry) {
         if let sink {
             sink(
                 TraceEvent(
@@ -103,13 +103,13 @@ struct Trace {
     }
 
     /// The last recorded events in words, the latest last.
-    var latestLines: [String] {
+    package var latestLines: [String] {
         (latest[latestPosition...] + latest[..<latestPosition]).map(Self.line)
     }
 
     private static func line(of occurrence: Occurrence) -> String {
         let machine = TraceEvent.name(ofMachine: occurrence.machine)
-        var line = "\(occurrence.time.inSeconds)  \(Scenario.memberName(occurrence.member)) \(machine)"
+        var line = "\(occurrence.time.inSeconds)  \(ClusterLayout.memberName(occurrence.member)) \(machine)"
         line += " \(occurrence.kind)"
         if occurrence.byteCount > 0 { line += " \(occurrence.byteCount)" }
         if !occurrence.text.isEmpty { line += " \(occurrence.text)" }
@@ -117,8 +117,8 @@ struct Trace {
     }
 }
 
-extension World {
-    func record(
+extension SimulatedCluster {
+    package func record(
         _ kind: Trace.Kind, _ life: MemberLife, machine: Machine, peer: Int? = nil, bytes: [UInt8] = [],
         text: String = ""
     ) {
@@ -129,7 +129,7 @@ extension World {
 
 extension Instant {
     /// The seconds since the beginning with six decimals, for people.
-    var inSeconds: String {
+    package var inSeconds: String {
         let microseconds = nanoseconds / 1_000
         let fraction = String(microseconds % 1_000_000)
         let whole = String(microseconds / 1_000_000)

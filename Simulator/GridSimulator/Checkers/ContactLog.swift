@@ -1,4 +1,5 @@
 package import GridDeterminism
+import GridSimulatedCluster
 import GridVersioning
 
 /// When any two processes last had a way to each other, and so who can have heard of a change.
@@ -41,7 +42,9 @@ package struct ContactLog {
         }
         for one in running {
             for other in running
-            where one != other && world.network.isOpen(from: lives[one].member, to: lives[other].member) {
+            where one != other
+                && world.cluster.network.isOpen(from: lives[one].member, to: lives[other].member)
+            {
                 note(one, other, at: wall)
             }
         }

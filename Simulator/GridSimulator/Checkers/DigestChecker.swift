@@ -2,6 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridPlacement
+import GridSimulatedCluster
 import GridStore
 
 /// Checks that any two owners come to the same digest of every slot that they share.
@@ -16,7 +17,7 @@ struct DigestChecker {
             let isPrepared = life.replica.store.prepareDigests(entryBudget: .max, at: cutoff)
             precondition(isPrepared, "a budget without end suffices")
             return (
-                Scenario.memberName(life.member), life.replica.ownership,
+                ClusterLayout.memberName(life.member), life.replica.ownership,
                 life.replica.store.digests(asOf: cutoff)
             )
         }

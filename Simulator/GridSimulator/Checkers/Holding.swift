@@ -1,4 +1,5 @@
 package import GridDeterminism
+import GridSimulatedCluster
 package import GridVersioning
 
 /// What one member holds of a key, as the omniscient observer sees it.
@@ -34,7 +35,7 @@ package struct Holding: Hashable, Sendable {
 
 extension Holding: CustomStringConvertible {
     package var description: String {
-        let name = Scenario.memberName(member)
+        let name = ClusterLayout.memberName(member)
         guard let version else { return "\(name): nothing\(isOwner && !isSettled ? " (unsettled)" : "")" }
         return "\(name): \(version)\(isLive ? "" : " (no value)")"
     }

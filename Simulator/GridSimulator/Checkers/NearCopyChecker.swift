@@ -3,6 +3,7 @@ import GridIdentity
 import GridNode
 import GridPlacement
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 

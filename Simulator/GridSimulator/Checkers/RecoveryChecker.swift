@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridReplication
+import GridSimulatedCluster
 
 /// Checks that service returns to what it was after a burst of requests or a stall.
 ///

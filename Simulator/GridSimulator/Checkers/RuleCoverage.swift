@@ -1,3 +1,5 @@
+package import GridSimulatedCluster
+
 /// How many cases each rule has checked, and how many it has excused.
 ///
 /// A rule that is never violated may be one that never applies. These counts tell the two apart.

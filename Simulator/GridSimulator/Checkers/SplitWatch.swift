@@ -2,6 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridPlacement
+import GridSimulatedCluster
 
 /// Remembers when a process last placed the slots without another one that ran.
 ///

@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridIdentity
 import GridNode
+import GridSimulatedCluster
 import GridVersioning
 
 /// When and where a call was made, and what was true of the cluster meanwhile.

@@ -1,5 +1,6 @@
 import GridCollections
 import GridDeterminism
+import GridSimulatedCluster
 import GridStore
 
 /// The only client of one collection: it removes the oldest members and adds a new one, again and again.

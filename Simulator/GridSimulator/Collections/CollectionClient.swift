@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 
 /// A client that makes one call about a collection after the other, each at a member of its choice.
@@ -49,7 +50,7 @@ final class CollectionClient {
             isEmbedded: chance.next(below: 3) == 0, in: world
         ) { [self] answer, world in
             let reply = history.end(index, key: key, with: answer, in: world)
-            guard !life.isOver, !life.isLeaving, world.pauseEnd(of: life.member) == nil else {
+            guard !life.isOver, !life.isLeaving, world.cluster.pauseEnd(of: life.member) == nil else {
                 return rest(in: world)
             }
             if reply?.isWrongKind == true, kind == history.keys[key].kind, chance.next(below: 2) == 0 {

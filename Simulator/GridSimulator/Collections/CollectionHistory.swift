@@ -2,6 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 
@@ -23,7 +24,7 @@ final class CollectionHistory {
         }
         calls = keys.map { _ in [] }
         lists = keys.map { _ in [:] }
-        world.network.tap = { [meter, unowned world] in meter.see($0, in: world) }
+        world.cluster.network.tap = { [meter, unowned world] in meter.see($0, in: world) }
     }
 
     /// Elements of a list that no other call has.

@@ -3,6 +3,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 

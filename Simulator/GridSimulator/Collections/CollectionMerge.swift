@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridIdentity
 import GridNode
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 
 /// Judges the calls about one collection before the first fault: their replies are those of the changes in the order of their versions.

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridDocument
+import GridSimulatedCluster
 
 /// Clients that change and read collections, and others that transfer amounts between keys of different primaries.
 package struct CollectionWorkload: Hashable, Sendable {
@@ -73,6 +74,6 @@ package struct CollectionWorkload: Hashable, Sendable {
     ) {
         let time = world.now + least + chance.exponential(mean: mean ?? pause)
         guard time < .zero + (world.scenario.workload.end ?? world.scenario.duration) else { return }
-        world.queue.schedule(.step(call), at: time)
+        world.schedule(at: time, call)
     }
 }

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 
 /// Counts how often bulky collections cross the network whole, by the padding of their ballast.
 ///

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 import GridStore
 
 /// A client that helps to fill the large collections, and then increments a member of its own in each.

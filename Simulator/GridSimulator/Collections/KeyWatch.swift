@@ -3,6 +3,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 
@@ -40,7 +41,7 @@ final class KeyWatch {
             latestLossAt = world.now
         }
         body(world)
-        world.queue.schedule(.step { self.start(in: $0, looking: body) }, at: world.now + Self.interval)
+        world.schedule(at: world.now + Self.interval) { self.start(in: $0, looking: body) }
     }
 
     /// Whether a change must have outlived all crashes: none followed it, or its primary still runs and has owned the key since.
@@ -65,7 +66,7 @@ final class KeyWatch {
     /// The owners of a key, without those that hold nothing and have evicted in its slot.
     func owners(of key: Int, in world: World) -> [MemberLife] {
         let (bytes, slot) = keys[key]
-        return world.core.filter { life in
+        return world.cluster.core.filter { life in
             life.replica.owns(slot)
                 && (life.replica.store.metadata(forKey: bytes.span, in: slot) != nil || !life.hasLackedRoom
                     || life.replica.store.evictedStamp(in: slot) == 0)
@@ -77,7 +78,7 @@ final class KeyWatch {
         _ request: CacheRequest, at life: MemberLife, plane: Int, isEmbedded: Bool, in world: World,
         _ completion: @escaping (CacheAnswer?, World) -> Void
     ) {
-        guard isEmbedded, let answer = world.answerDirectly(request, by: life) else {
+        guard isEmbedded, let answer = world.cluster.answerDirectly(request, by: life) else {
             return PlaneCalls.perform(request, at: life, plane: plane, in: world, completion)
         }
         completion(answer, world)
@@ -86,7 +87,7 @@ final class KeyWatch {
     /// Adds a line to the account if the key is followed.
     func note(_ text: @autoclosure () -> String, about key: Int, in world: World) {
         guard world.followedKey == world.scenario.workload.firstCollectionKey + key else { return }
-        world.note("\(workload.name(of: key)): \(text())", .key)
+        world.cluster.note("\(workload.name(of: key)): \(text())", .key)
     }
 
     /// How a violation names a key.

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridIdentity
+import GridSimulatedCluster
 
 /// Checks that the copies of a collection stay near the size of its live members, however many were removed.
 ///
@@ -30,7 +31,7 @@ final class RemovalMeter {
         guard !windows.hasHadFault else { return }
         removals = removals.drop { $0 + Self.retention < world.now }
         if windows.reshapingUntil + Self.retention <= world.now { look(in: world) }
-        world.queue.schedule(.step(start), at: world.now + Self.interval)
+        world.schedule(at: world.now + Self.interval, start)
     }
 
     private func look(in world: World) {

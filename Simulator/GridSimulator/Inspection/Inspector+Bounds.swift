@@ -2,6 +2,7 @@ import GridDeterminism
 import GridMembership
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 
 /// What reads with a bound on their age may answer.

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridNode
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 

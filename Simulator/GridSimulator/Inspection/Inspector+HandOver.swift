@@ -3,6 +3,7 @@ import GridIdentity
 import GridMembership
 import GridNode
 import GridPlacement
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 
@@ -10,7 +11,7 @@ import GridVersioning
 extension Inspector {
     /// Whether all members see each other, and no way between them is blocked.
     func isTogether(_ world: World) -> Bool {
-        repairs.agreedSince != nil && world.network.isWhole(at: world.now)
+        repairs.agreedSince != nil && world.cluster.network.isWhole(at: world.now)
     }
 
     /// Looks whether all owners of a key are there: nobody else has to keep what all of them hold, and none of them may go back
@@ -51,7 +52,7 @@ extension Inspector {
         let isAnybodyAway = world.members.contains {
             $0.isPaused(at: world.now) || $0.life?.replica.slots.ownedCount == 0
         }
-        if isAnybodyAway || !world.network.isWhole(at: world.now) { dividedSecondCount += 1 }
+        if isAnybodyAway || !world.cluster.network.isWhole(at: world.now) { dividedSecondCount += 1 }
         contacts.look(at: world, among: lives, at: horizon(world))
     }
 
@@ -70,7 +71,7 @@ extension Inspector {
 
     /// Looks whether a life goes on with most members.
     func noteSide(of life: MemberLife, in world: World) {
-        let isOutnumbered = !life.isAmongMost(of: world) && !world.network.isWhole(at: world.now)
+        let isOutnumbered = !life.isAmongMost(of: world) && !world.cluster.network.isWhole(at: world.now)
         if isOutnumbered || world.members[life.member].isPaused(at: world.now) { life.hasBeenApart = true }
     }
 
@@ -185,7 +186,7 @@ extension World {
 extension MemberLife {
     /// Whether it runs, has placed the slots on more than half of all members, and can reach as many.
     func isAmongMost(of world: World) -> Bool {
-        let reachedCount = world.members.count { world.network.isOpen(from: member, to: $0.index) }
+        let reachedCount = world.members.count { world.cluster.network.isOpen(from: member, to: $0.index) }
         return min(replica.ownership.table.members.count, reachedCount) * 2 > world.members.count
             && !world.members[member].isPaused(at: world.now)
     }

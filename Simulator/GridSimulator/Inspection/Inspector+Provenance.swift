@@ -3,6 +3,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 
@@ -23,7 +24,10 @@ extension Inspector {
             guard former?.version != version || former?.life != life.number,
                 let copy = copy(of: key, heldBy: life)
             else { continue }
-            report(.clock, clocks.check(copy.version, heldBy: member.index, latest: latest), in: world)
+            report(
+                .clock,
+                world.cluster.invariants.clocks.check(copy.version, heldBy: member.index, latest: latest),
+                in: world)
             checkProvenance(of: copy.version, named: copy.name, in: world)
         }
     }

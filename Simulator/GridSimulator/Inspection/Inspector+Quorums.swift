@@ -2,6 +2,7 @@ import GridIdentity
 import GridNode
 import GridPlacement
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 
 /// How many owners stand behind an acknowledgement or an answer, also while members place the slots differently.
@@ -19,7 +20,7 @@ extension Inspector {
         let ownerCount = life.replica.ownership.table.ownerCount
         return (mayBeCopy ? recencyOfAll : recency).requiredVersion(
             key: operation.key, answerCount: RecencyChecker.promisedAnswers(level, ownerCount: ownerCount),
-            ownerCount: owners.count, epochOfViews: world.epochOfViews)
+            ownerCount: owners.count, epochOfViews: world.cluster.epochOfViews)
     }
 
     /// Looks whether as many owners hold an acknowledged write as its concern asks for, and remembers it for later reads.
@@ -27,17 +28,19 @@ extension Inspector {
         of write: SurvivalChecker.AcknowledgedWrite, by operation: OperationRecord, _ concern: WriteConcern,
         among holdings: [Holding], in world: World
     ) {
-        guard operation.context.epochOfViews == world.epochOfViews,
+        guard operation.context.epochOfViews == world.cluster.epochOfViews,
             let owners = owners(of: operation.key, in: world)
         else { return }
         // One copy may be with somebody who passes it on, unless all agree who owns the key.
         guard concern != .one || hasStableViews else { return }
         let copyCount = RecencyChecker.promisedCopies(concern, ownerCount: owners.leastCount)
         recency.acknowledge(
-            key: operation.key, floor: write.floor, copyCount: copyCount, epochOfViews: world.epochOfViews)
+            key: operation.key, floor: write.floor, copyCount: copyCount,
+            epochOfViews: world.cluster.epochOfViews)
         if concern == .all {
             recencyOfAll.acknowledge(
-                key: operation.key, floor: write.floor, copyCount: copyCount, epochOfViews: world.epochOfViews
+                key: operation.key, floor: write.floor, copyCount: copyCount,
+                epochOfViews: world.cluster.epochOfViews
             )
         }
         // The answer tells the version: another change may have given the same value a later one.
@@ -58,7 +61,7 @@ extension Inspector {
     ///
     /// It is `nil` while that changes, and while members join, leave or stay away: they own nothing in their own view only.
     private func owners(of key: Int, in world: World) -> (count: Int, leastCount: Int)? {
-        guard epochOfLatestInspection == world.epochOfViews else { return nil }
+        guard epochOfLatestInspection == world.cluster.epochOfViews else { return nil }
         var (count, leastCount) = (0, Int.max)
         for member in world.members {
             guard let life = member.life else { continue }

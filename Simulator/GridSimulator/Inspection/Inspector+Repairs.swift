@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 
@@ -10,7 +11,9 @@ extension Inspector {
     func observeRepairs(_ world: World) {
         checkOutboxes(in: world)
         guard repairs.isDue(at: world.now) else { return }
-        let repairedEntryCount = world.core.reduce(0) { $0 + $1.replica.statistics.repairedEntryCount }
+        let repairedEntryCount = world.cluster.core.reduce(0) {
+            $0 + $1.replica.statistics.repairedEntryCount
+        }
         report(.repair, repairs.check(repairedEntryCount: repairedEntryCount), in: world)
         guard convergedAt == nil else { return }
         for key in 0..<keyCount { checkConvergence(of: key, in: world) }
@@ -19,9 +22,9 @@ extension Inspector {
     /// While no process ends and nobody is taken for dead, whatever an owner misses waits for it in an outbox: no comparison
     /// is needed to find it.
     private func checkOutboxes(in world: World) {
-        guard !hasCheckedOutboxes, repairs.agreedSince != nil, world.marks[.deathDeclared] == 0,
-            world.core.count == world.members.count,
-            world.core.allSatisfy({ $0.hasForgottenNothing })
+        guard !hasCheckedOutboxes, repairs.agreedSince != nil, world.cluster.marks[.deathDeclared] == 0,
+            world.cluster.core.count == world.members.count,
+            world.cluster.core.allSatisfy({ $0.hasForgottenNothing })
         else { return }
         hasCheckedOutboxes = true
         for key in 0..<keyCount { checkConvergence(of: key, by: .forgotten, in: world) }
@@ -61,7 +64,7 @@ extension Inspector {
         let hasEvictions = lives.contains(where: \.hasLackedRoom)
         guard repairs.expectsEquality(at: world.now, hasEvictions: hasEvictions) else { return }
         let cutoff = horizon(world) + SharedDigest.margin
-        report(.digest, DigestChecker(world.core, asOf: cutoff).check(), in: world)
+        report(.digest, DigestChecker(world.cluster.core, asOf: cutoff).check(), in: world)
     }
 }
 

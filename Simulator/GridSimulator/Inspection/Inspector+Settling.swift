@@ -3,6 +3,7 @@ import GridIdentity
 import GridMembership
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 
@@ -17,14 +18,16 @@ extension Inspector {
     func hasConverged(_ world: World) -> Bool {
         let views = views(in: world)
         guard AgreementChecker().check(views) == nil else { return false }
-        guard world.core.allSatisfy({ findUndrained(of: $0, at: world.now).isEmpty }) else { return false }
+        guard world.cluster.core.allSatisfy({ findUndrained(of: $0, in: world).isEmpty }) else {
+            return false
+        }
         return (0..<keyCount).allSatisfy { disagreement(on: $0, in: world) == nil }
     }
 
-    private func findUndrained(of life: MemberLife, at now: Instant) -> [String] {
+    private func findUndrained(of life: MemberLife, in world: World) -> [String] {
         life.busyOutboxes.compactMap { busy in
-            queues.checkDrained(
-                busy.outbox.statistics, after: now.elapsed(since: busy.wasEmptyAt), from: life.member,
+            world.cluster.invariants.queues.checkDrained(
+                busy.outbox.statistics, after: world.now.elapsed(since: busy.wasEmptyAt), from: life.member,
                 to: busy.outbox.peer.name)
         }
     }
@@ -47,10 +50,10 @@ extension Inspector {
         guard !hasFailed else { return }
         let disagreement = AgreementChecker().check(views(in: world))
         report(.agreement, disagreement ?? repairs.checkRest(at: world.now), in: world)
-        for life in world.core {
+        for life in world.cluster.core {
             life.noteStoreStatistics()
             life.lookAtOutboxes(at: world.now)
-            for finding in findUndrained(of: life, at: world.now) { report(.drained, finding, in: world) }
+            for finding in findUndrained(of: life, in: world) { report(.drained, finding, in: world) }
             life.replica.store.checkInvariants()
             life.checkInvariants()
         }
@@ -82,7 +85,7 @@ extension Inspector {
         report(.survival, finding, in: world)
         let arrival = carriage.check(owners, of: key, isAlive: isAtHand, mayBeGone: mayBeGone)
         report(.survival, arrival, in: world)
-        world.trace.record(
+        world.cluster.trace.record(
             state: owners.map { $0.version?.timestamp.packed ?? 0 } + owners.map(\.contentHash), at: world.now
         )
     }

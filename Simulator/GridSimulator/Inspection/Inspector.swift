@@ -7,14 +7,12 @@ import GridMembership
 import GridNode
 import GridPlacement
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 
 /// The omniscient observer: gathers what the checkers need to know and collects what they find.
 final class Inspector {
-    /// A run ends at its first violation; this is how many of one kind the last inspection lists.
-    private static let maximumViolationCount = 5
-
     private(set) var violations: [Violation] = []
     private(set) var coverage = RuleCoverage()
     private(set) var isSettling = false
@@ -23,7 +21,6 @@ final class Inspector {
     private(set) var convergedAt: Instant?
     /// All lives of all members in the order of their starts.
     private(set) var lives: [MemberLife] = []
-    private(set) var clocks: ClockChecker
     var survival: SurvivalChecker
     var carriage = CarriageChecker()
     var recency: RecencyChecker
@@ -39,7 +36,6 @@ final class Inspector {
     /// The copies that were seen last.
     var sightings: CopyTable<Sighting>
     let convergence = ConvergenceChecker()
-    let queues: QueueChecker
     let deadlines: DeadlineChecker
     var repairs: RepairChecker
     var hasCheckedOutboxes = false
@@ -55,18 +51,13 @@ final class Inspector {
     init(_ scenario: Scenario, keys: [[UInt8]]) {
         keyCount = scenario.workload.keyCount
         self.keys = keys.map { ($0, KeySlot(of: $0.span)) }
-        clocks = ClockChecker(memberCount: scenario.nodeCount)
         survival = SurvivalChecker(keyCount: keyCount)
         recency = RecencyChecker(keyCount: keyCount)
         recencyOfAll = recency
         staleness = StalenessChecker(keyCount: keyCount)
         returns = ReturnChecker(keyCount: keyCount)
         sightings = CopyTable(keyCount: keyCount, memberCount: scenario.nodeCount)
-        let limits = scenario.outboxLimits
         let plane = scenario.dataPlane
-        queues = QueueChecker(
-            limits: limits, maximumOperationCount: plane.maximumOperationCount,
-            memberCount: scenario.nodeCount, planeCount: scenario.planeCount)
         repairs = RepairChecker(
             interval: NodeConfiguration.standardCheckInterval, comparesCopies: scenario.comparesCopies)
         deadlines = DeadlineChecker(readTimeout: plane.readTimeout, writeTimeout: plane.writeTimeout)
@@ -77,7 +68,7 @@ final class Inspector {
     /// Counts a case that a rule has checked; `details` says what is wrong with it.
     func report(_ rule: Violation.Rule, _ details: String?, in world: World) {
         coverage[rule, isHealthy: world.model.windows.isHealthy(since: world.now)].checked += 1
-        guard let details, violations.count < Self.maximumViolationCount else { return }
+        guard let details, violations.count < MemberInvariants.maximumViolationCount else { return }
         violations.append(Violation(rule: rule, time: world.now, details: details))
     }
 
@@ -99,7 +90,7 @@ final class Inspector {
         isSettling = true
         settlingBeganAt = world.now
         repairs.observe(agreedPlacement: nil, at: world.now)
-        guard world.core.count < world.members.count else { return }
+        guard world.cluster.core.count < world.members.count else { return }
         for key in 0..<keyCount {
             let holdings = holdings(of: key, in: world, withContents: false)
             let outside = holdings.filter { !world.members[$0.member].isInCore }
@@ -114,7 +105,7 @@ final class Inspector {
     /// What is true of the whole cluster as an operation begins.
     func context(of operation: OperationRecord, in world: World) -> OperationContext {
         var context = OperationContext()
-        context.epochOfViews = world.epochOfViews
+        context.epochOfViews = world.cluster.epochOfViews
         guard operation.kind == .read else { return context }
         notePresence(for: operation, &context, in: world)
         noteBound(of: operation, &context, in: world)
@@ -175,7 +166,7 @@ final class Inspector {
             report(.token, entry.version < floor ? finding : nil, in: world)
         }
         guard let required = operation.context.requiredVersion,
-            operation.context.epochOfViews == world.epochOfViews
+            operation.context.epochOfViews == world.cluster.epochOfViews
         else { return }
         let finding = recency.check(entry, key: operation.key, required: required)
         if finding != nil, hasAnybodyEvicted(required, of: operation.key, in: world) {
@@ -250,22 +241,8 @@ final class Inspector {
 
     // MARK: Views
 
-    func memberChanged(_ change: MemberChange, seenBy life: MemberLife, in world: World) {
-        let finding = DeathChecker().check(change, seenBy: life.id) { id in
-            world.members.first { $0.life?.id == id }.map(world.isDisturbed) ?? true
-        }
-        report(.falseDeath, finding, in: world)
-        let id = change.member.id
-        if case .returned = change { life.returnTimes[id] = world.now }
-        // A process whose clock was behind may have taken a second epoch.
-        let reached = lives.filter { $0.id == id || $0.identity.node == id }.map(\.incarnation).max()
-        let observer = Scenario.memberName(life.member)
-        let mistake = IncarnationChecker().check(change.member, seenBy: observer, reached: reached)
-        report(.incarnation, mistake, in: world)
-    }
-
     func views(in world: World) -> [AgreementChecker.View] {
-        world.core.map { life in
+        world.cluster.core.map { life in
             let table = life.replica.ownership.table
             return AgreementChecker.View(
                 member: life.member, viewHash: life.viewHash, placementFingerprint: table.fingerprint,
@@ -283,10 +260,8 @@ final class Inspector {
         noteDivision(of: world)
         splits.look(at: world)
         noteArrivals(in: world)
-        for member in world.members {
-            guard let life = member.life else { continue }
-            observe(life, of: member, in: world)
-        }
+        for case let life? in world.members.map(\.life) { noteSide(of: life, in: world) }
+        world.cluster.invariants.inspect(world.cluster)
         for finding in nearCopies.check(keys, in: world) { report(.nearCopy, finding, in: world) }
         let views = views(in: world)
         let isAgreed = AgreementChecker().check(views) == nil
@@ -310,48 +285,11 @@ final class Inspector {
     }
 
     private func noteStability(of world: World) {
-        if epochOfLatestInspection == world.epochOfViews { return }
-        epochOfLatestInspection = world.epochOfViews
+        if epochOfLatestInspection == world.cluster.epochOfViews { return }
+        epochOfLatestInspection = world.cluster.epochOfViews
         let tables = world.members.compactMap { $0.life?.replica.ownership.table.fingerprint }
         // Messages between threads take microseconds, so what was published before the last inspection is known.
         hasStableViews = tables.allSatisfy { $0 == tables.first }
-    }
-
-    private func observe(_ life: MemberLife, of member: SimulatedMember, in world: World) {
-        let wall = member.wall(at: world.now)
-        noteSide(of: life, in: world)
-        let latest = life.replica.clock.latest
-        let clockFinding = clocks.observe(
-            member: member.index, life: life.number, latest: latest, at: wall,
-            greatestLead: life.replica.clock.maximumOffset + .milliseconds(member.setBackMilliseconds + 1))
-        report(.clock, clockFinding, in: world)
-        var (waitingKeyCount, waitingSlotCount) = (0, 0)
-        life.lookAtOutboxes(at: world.now)
-        for busy in life.busyOutboxes {
-            let statistics = busy.outbox.statistics
-            waitingKeyCount += statistics.waitingKeyCount
-            waitingSlotCount += statistics.waitingSlotCount
-            let finding = queues.check(statistics, from: member.index, to: busy.outbox.peer.name)
-            report(.bounded, finding, in: world)
-        }
-        if inspectionCount % 8 == member.index % 8 {
-            // What exceeds its bound does not go away by itself.
-            let finding = queues.check(
-                operationCount: life.greatestOperationCount, linkCount: life.greatestLinkCount,
-                of: member.index)
-            report(.bounded, finding, in: world)
-        }
-        let store = life.storeStatistics
-        world.trace.record(
-            state: [
-                UInt64(member.index), life.viewHash, latest.packed, UInt64(store.liveEntryCount),
-                UInt64(store.tombstoneCount), UInt64(life.replica.slots.settledCount),
-                UInt64(waitingKeyCount), UInt64(waitingSlotCount),
-            ], at: world.now)
-        if inspectionCount % 16 == member.index % 16 {
-            life.checkStore()
-            life.checkInvariants()
-        }
     }
 
     /// Checks that whoever held an acknowledged write still does.

@@ -1,5 +1,6 @@
 import GridIdentity
 import GridNode
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 
@@ -22,7 +23,7 @@ final class KeyFollower {
         let latest = world.inspector.holdings(of: key, in: world)
         guard latest != holdings else { return }
         holdings = latest
-        world.note(
+        world.cluster.note(
             "key-\(key): " + latest.map { "\($0)\($0.isOwner ? " owner" : "")" }.joined(separator: ", "), .key
         )
     }
@@ -35,6 +36,6 @@ final class KeyFollower {
             return "\(life.id.name): \(text)\(life.replica.owns(slot) ? " owner" : "")"
         }
         let line = "\(name): " + copies.joined(separator: ", ")
-        if exchange(&loadedLine, with: line) != line { world.note(line, .key) }
+        if exchange(&loadedLine, with: line) != line { world.cluster.note(line, .key) }
     }
 }

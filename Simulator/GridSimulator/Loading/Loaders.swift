@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridDocument
+import GridSimulatedCluster
 
 /// Clients that get values or load them under leases, change their origin and invalidate them, and others that watch the changes.
 package struct Loaders: Hashable, Sendable {

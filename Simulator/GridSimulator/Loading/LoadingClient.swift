@@ -2,6 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 import Synchronization
@@ -38,7 +39,7 @@ final class LoadingClient {
     func rest(for least: Duration = .zero, in world: World) {
         if let wait = wait.take() { wait.at.replica.waits.remove(wait.wait) }
         let time = world.now + least + chance.exponential(mean: loaders.pause)
-        if !isOver(at: time, in: world) { world.queue.schedule(.step { self.call(in: $0) }, at: time) }
+        if !isOver(at: time, in: world) { world.schedule(at: time) { self.call(in: $0) } }
     }
 
     private func isOver(at time: Instant, in world: World) -> Bool {
@@ -154,8 +155,7 @@ final class LoadingClient {
         if bell.isRung.exchange(false, ordering: .relaxed) || end <= world.now {
             return claim(at: life, in: world)
         }
-        world.queue.schedule(
-            .step { self.awaitBell(until: end, at: life, in: $0) }, at: world.now + Self.bellInterval)
+        world.schedule(at: world.now + Self.bellInterval) { self.awaitBell(until: end, at: life, in: $0) }
     }
 
     /// Of 100 loads, one hangs, one is as slow but renews its lease, three fail, and two have nothing to store.
@@ -190,7 +190,7 @@ final class LoadingClient {
     ) {
         let next = world.now + Origin.leaseDuration / 3
         guard renews, next < end else {
-            return world.queue.schedule(.step { finish(lease, $0) }, at: max(end, world.now))
+            return world.schedule(at: max(end, world.now)) { finish(lease, $0) }
         }
         let renew: (World) -> Void = { [self] world in
             let (beganAt, wall) = (world.now, world.members[life.member].wall(at: world.now))
@@ -204,7 +204,7 @@ final class LoadingClient {
                 hold(lease, claim, until: end, renews: version != nil, at: life, in: world, then: finish)
             }
         }
-        world.queue.schedule(.step(renew), at: next)
+        world.schedule(at: next, renew)
     }
 
     /// Stores a result; if the lease has changed, it is followed once.
@@ -237,7 +237,8 @@ final class LoadingClient {
             }),
             followed >= 0, origin.tag(of: followed) == origin.tag(of: key)
         else { return }
-        world.note("loaded-\(key): loader \(number) at \(life.id.name) \(text())", .key, by: life.member)
+        world.cluster.note(
+            "loaded-\(key): loader \(number) at \(life.id.name) \(text())", .key, by: life.member)
     }
 }
 

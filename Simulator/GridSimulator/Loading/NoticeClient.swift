@@ -2,6 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 
@@ -37,8 +38,8 @@ final class NoticeClient {
     }
 
     func start(in world: World) {
-        world.messageObservers.append { self.receive($0, at: $1, in: $2) }
-        world.queue.schedule(.step { self.step(in: $0) }, at: world.now + world.scenario.workload.beginning)
+        world.cluster.messageObservers.append { [unowned world] in self.receive($0, at: $1, in: world) }
+        world.schedule(at: world.now + world.scenario.workload.beginning) { self.step(in: $0) }
     }
 
     // MARK: Announcing
@@ -64,8 +65,8 @@ final class NoticeClient {
 
     private func rest(in world: World) {
         let warmAt = world.now + Self.pause + chance.exponential(mean: Self.pause)
-        world.queue.schedule(.step { self.fillNearCaches(in: $0) }, at: warmAt)
-        world.queue.schedule(.step { self.step(in: $0) }, at: warmAt + Self.pause)
+        world.schedule(at: warmAt) { self.fillNearCaches(in: $0) }
+        world.schedule(at: warmAt + Self.pause) { self.step(in: $0) }
     }
 
     private func fillNearCaches(in world: World) {
@@ -94,16 +95,17 @@ final class NoticeClient {
         guard let life = chance.runningLife(in: world), life.replica.servesUsers else { return }
         let message = ChannelMessage(channel: key, content: Array("\(changeCount)".utf8))
         published = (change, message.content)
-        world.drivePlane(number % life.planes.count, of: life) { $0.publish(message, at: $1, into: &$2) }
+        world.cluster.drivePlane(number % life.planes.count, of: life) {
+            $0.publish(message, at: $1, into: &$2)
+        }
     }
 
     private func receive(_ message: ChannelMessage, at life: MemberLife, in world: World) {
         guard message.channel == key else { return }
-        world.queue.schedule(
-            .step { world in
-                guard let (change, content) = self.published, content == message.content else { return }
-                self.read(change, after: "a message", at: life, in: world)
-            }, at: world.now)
+        world.schedule(at: world.now) { world in
+            guard let (change, content) = self.published, content == message.content else { return }
+            self.read(change, after: "a message", at: life, in: world)
+        }
     }
 
     // MARK: Watching

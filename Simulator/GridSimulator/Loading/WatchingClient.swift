@@ -2,6 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 import Synchronization
 
@@ -39,8 +40,7 @@ final class WatchingClient {
     }
 
     func start(among all: [WatchingClient], in world: World) {
-        world.queue.schedule(
-            .step { self.step(among: all, in: $0) }, at: world.now + world.scenario.workload.beginning)
+        world.schedule(at: world.now + world.scenario.workload.beginning) { self.step(among: all, in: $0) }
     }
 
     /// A change has been acknowledged.
@@ -54,7 +54,7 @@ final class WatchingClient {
         let isLast = world.now + .seconds(2) >= end
         judge(isFinal: isLast && world.scenario.settleTime >= FaultWindows.healingTime, in: world)
         guard !isLast else { return }
-        world.queue.schedule(.step { self.step(among: all, in: $0) }, at: world.now + Self.interval)
+        world.schedule(at: world.now + Self.interval) { self.step(among: all, in: $0) }
         guard !isAsking else { return }
         // Now and then it moves of its own accord.
         if watch?.life.isOver != false || chance.next(below: 200) == 0 { move(among: all, in: world) }

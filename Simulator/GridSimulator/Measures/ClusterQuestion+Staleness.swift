@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 
 /// How often a read from one owner misses a write that was acknowledged before.

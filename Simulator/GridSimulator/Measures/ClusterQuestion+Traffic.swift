@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridIdentity
 import GridMembership
+import GridSimulatedCluster
 
 /// How soon everybody knows, and what it costs.
 extension ClusterQuestion {

@@ -1,6 +1,7 @@
 package import GridDeterminism
 import GridIdentity
 package import GridMembership
+import GridSimulatedCluster
 
 /// Members that have nothing but their membership, joined by a network of datagrams, in virtual time.
 ///

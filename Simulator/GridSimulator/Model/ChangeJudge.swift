@@ -1,4 +1,5 @@
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 
 /// Puts the changes of a key in sequence, and compares each reply with that of the sequential model.

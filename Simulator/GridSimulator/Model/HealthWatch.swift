@@ -2,6 +2,7 @@ import GridConfiguration
 import GridDeterminism
 import GridMembership
 import GridNode
+import GridSimulatedCluster
 import GridVersioning
 
 /// Sorts what happens in a world into faults and ordinary operation.
@@ -72,10 +73,11 @@ struct HealthWatch {
         let walls = walls(in: world)
         let spread = walls.upperBound.elapsed(since: walls.lowerBound)
         // An idle connection that the network has forgotten is a fault until an end notices.
-        let hasDeadConnection = world.network.connections.contains { connection in
+        let hasDeadConnection = world.cluster.network.connections.contains { connection in
             connection.fate == .isForgotten && !(connection[.client].isEnded && connection[.server].isEnded)
         }
-        if world.network.hasBrokenWays || hasDeadConnection || !Self.isHealthy(world.network.conditions)
+        if world.cluster.network.hasBrokenWays || hasDeadConnection
+            || !Self.isHealthy(world.cluster.network.conditions)
             || hasRemoteZones || spread >= world.scenario.configuration.member.maximumClockOffset
         {
             windows.noteFault(until: world.now)

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 
 /// What one request did to one key, as its client saw it.

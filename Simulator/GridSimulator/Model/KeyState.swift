@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 import GridVersioning
 
 /// What a key holds between one applied change and the next.

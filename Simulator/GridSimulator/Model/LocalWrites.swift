@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 
 /// The rule `ownWrites` for one key that is written with the concern `local`, and so has no sequential model.

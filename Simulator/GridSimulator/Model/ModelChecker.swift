@@ -4,6 +4,7 @@ import GridIdentity
 import GridNode
 import GridPlacement
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 
 /// Compares every reply of a healthy cluster with a sequential model of each key.
@@ -161,6 +162,6 @@ extension SimulatedMember {
     /// Whether the process is gone or paused, or nothing reaches it.
     fileprivate func isSilent(in world: World) -> Bool {
         life == nil || isPaused(at: world.now)
-            || world.members.contains { world.network[$0.index, index].cloggedUntil > world.now }
+            || world.members.contains { world.cluster.network[$0.index, index].cloggedUntil > world.now }
     }
 }

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 
 /// Compares what a read or a listing says of a key with the states that it may have met.

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridReplication
+import GridSimulatedCluster
 
 /// Checks that requests are answered without errors where the contract promises it.
 struct ServiceChecker {

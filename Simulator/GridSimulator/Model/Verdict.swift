@@ -1,3 +1,5 @@
+import GridSimulatedCluster
+
 /// What one rule says of one case.
 struct Verdict: Hashable {
     enum Outcome: Hashable {

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridDocument
+import GridSimulatedCluster
 
 /// What a run is expected to come to, besides what must always hold.
 package struct Expectations: Hashable, Sendable {

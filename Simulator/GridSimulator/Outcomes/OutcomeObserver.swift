@@ -3,6 +3,7 @@ import GridIdentity
 import GridMembership
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 
@@ -87,7 +88,7 @@ final class OutcomeObserver {
             if sample.write.isCovered(by: held) { holders.append(member.index) }
         }
         if let next = lags.look(at: number, owners: owners, holders: holders, now: world.now) {
-            world.queue.schedule(.lookAtWrite(number), at: next)
+            world.schedule(at: next) { $0.observer.look(at: number, in: $0) }
         }
     }
 
@@ -116,7 +117,9 @@ final class OutcomeObserver {
         outcomes[.warmUp] = Int((warmUp.endedAt ?? world.now).nanoseconds)
         outcomes[.warmUpAvailability] = warmUp.answers.partsPerMillion
         let zones = world.scenario.memberZones
-        if Set(zones).count > 1 { outcomes[.crossZoneBytes] = world.network.byteCount(between: zones) }
+        if Set(zones).count > 1 {
+            outcomes[.crossZoneBytes] = world.cluster.network.byteCount(between: zones)
+        }
         outcomes[.crossZoneReads] = crossings.reads.partsPerMillion
         outcomes[.crossZoneWrites] = crossings.writes.partsPerMillion
         let horizon = world.latestWall + .seconds(1)

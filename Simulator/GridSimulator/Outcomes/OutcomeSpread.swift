@@ -1,3 +1,5 @@
+import GridSimulatedCluster
+
 /// What many runs of one scenario came to: the least, the median and the greatest number of each measure.
 package struct OutcomeSpread: Sendable {
     /// In the order of the measures.

@@ -1,3 +1,5 @@
+import GridSimulatedCluster
+
 /// What a run came to, in numbers.
 package struct Outcomes: Hashable, Sendable {
     /// In the order of the measures; `nil` where there was nothing to measure.

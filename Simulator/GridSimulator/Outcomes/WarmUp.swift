@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridNode
 import GridPlacement
+import GridSimulatedCluster
 
 /// The start of a cluster, whose requests are counted apart.
 struct WarmUp {

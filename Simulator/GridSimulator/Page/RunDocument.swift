@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridDocument
+import GridSimulatedCluster
 
 /// A run as JSON, for the script of the page.
 ///
@@ -43,7 +44,7 @@ struct RunDocument {
         ]).jsonLine
     }
 
-    private var memberNames: [String] { (0..<report.scenario.nodeCount).map(Scenario.memberName) }
+    private var memberNames: [String] { (0..<report.scenario.nodeCount).map(ClusterLayout.memberName) }
 
     private var settlingBegin: UInt64 { (Instant.zero + report.scenario.duration).microseconds }
 

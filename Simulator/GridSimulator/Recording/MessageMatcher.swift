@@ -1,4 +1,5 @@
-import GridDeterminism
+package import GridDeterminism
+package import GridSimulatedCluster
 
 /// Finds out when what was written arrived, byte by byte: a stream has an order but no borders.
 struct MessageMatcher {
@@ -82,7 +83,9 @@ extension Recording.Message {
 }
 
 extension Recorder {
-    func written(_ bytes: [UInt8], on connection: Connection, from side: Connection.Side, at time: Instant) {
+    package func written(
+        _ bytes: [UInt8], on connection: Connection, from side: Connection.Side, at time: Instant
+    ) {
         let (sender, receiver) = (connection[side].member, connection[side.other].member)
         sentMessageCounts[sender] += 1
         sentByteCounts[sender] += bytes.count
@@ -91,14 +94,14 @@ extension Recorder {
             machine: connection[side].machine.index, at: time)
     }
 
-    func sent(_ datagram: Datagram) {
+    package func sent(_ datagram: Datagram) {
         let sender = datagram.connection[datagram.reader.other].member
         sentMessageCounts[sender] += 1
         sentByteCounts[sender] += datagram.bytes.count
     }
 
     /// What became of one copy of a datagram: when it arrived, or that it never does.
-    func settled(_ datagram: Datagram, arrivedAt: Instant?) {
+    package func settled(_ datagram: Datagram, arrivedAt: Instant?) {
         let sender = datagram.connection[datagram.reader.other]
         keep(
             Recording.Message(
@@ -108,7 +111,7 @@ extension Recorder {
                 text: outgoing.number(of: "datagram: " + FrameAccount.text(of: datagram.bytes))))
     }
 
-    func arrived(byteCount: Int, on connection: Connection, stream: Int, at time: Instant) {
+    package func arrived(byteCount: Int, on connection: Connection, stream: Int, at time: Instant) {
         outgoing.arrived(byteCount: byteCount, on: connection.number, stream: stream, at: time) { keep($0) }
     }
 }

@@ -3,6 +3,7 @@ import GridIdentity
 import GridMembership
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 

@@ -2,6 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridMembership
 import GridReplication
+package import GridSimulatedCluster
 
 /// Takes down a run as it happens, for a page about it.
 ///
@@ -10,7 +11,7 @@ import GridReplication
 ///     world.recorder = Recorder()
 ///     let report = world.run()
 ///     let page = RunPage(report, world.recorder?.recording)
-package final class Recorder {
+package final class Recorder: ClusterRecorder {
     package internal(set) var recording = Recording()
 
     /// Faults, deaths, violations and the end, sorted: near them everything is kept.
@@ -59,7 +60,7 @@ package final class Recorder {
         if mayHaveChangedWays { recordWays(of: world) }
     }
 
-    func noted(_ entry: TimelineEntry) {
+    package func noted(_ entry: TimelineEntry) {
         switch entry.kind {
         case .fault, .phase:
             mayHaveChangedWays = true
@@ -70,7 +71,7 @@ package final class Recorder {
     }
 
     /// Ways went down or came up again by themselves.
-    func waysChanged() { mayHaveChangedWays = true }
+    package func waysChanged() { mayHaveChangedWays = true }
 
     func changed(_ change: MemberChange, seenBy observer: Int, in world: World) {
         if case .updated = change { return }
@@ -158,15 +159,17 @@ package final class Recorder {
         let indices = world.members.indices
         let blocked = indices.map { source in
             indices.filter { target in
-                let way = world.network[source, target]
+                let way = world.cluster.network[source, target]
                 return target != source && (way.isBlocked || way.cloggedUntil > world.now)
             }
         }
-        nextUnclogging = indices.flatMap { source in indices.map { world.network[source, $0].cloggedUntil } }
-            .filter { $0 > world.now }.min()
+        nextUnclogging = indices.flatMap { source in
+            indices.map { world.cluster.network[source, $0].cloggedUntil }
+        }
+        .filter { $0 > world.now }.min()
         let ways = Recording.Ways(
             time: world.now, blocked: blocked,
-            lossPartsPerMillion: world.network.conditions.lossPartsPerMillion)
+            lossPartsPerMillion: world.cluster.network.conditions.lossPartsPerMillion)
         if let last = recording.ways.last, last.blocked == blocked,
             last.lossPartsPerMillion == ways.lossPartsPerMillion
         {

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 
 /// Runs as test cases, in the form that servers for continuous integration read.
 ///

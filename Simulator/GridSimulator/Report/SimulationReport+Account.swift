@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 
 extension SimulationReport {
     /// The run in words, for people.

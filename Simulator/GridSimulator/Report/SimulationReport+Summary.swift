@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 
 extension SimulationReport {
     /// The run on one screen: what matters first.

@@ -1,5 +1,6 @@
 package import GridDeterminism
 import GridReplication
+package import GridSimulatedCluster
 
 /// The account of one run.
 package struct SimulationReport: Sendable {
@@ -40,20 +41,20 @@ package struct SimulationReport: Sendable {
     init(of world: World) {
         scenario = world.scenario
         seed = world.random.seed
-        digest = world.trace.digest.value
-        eventCount = world.eventCount
+        digest = world.cluster.trace.digest.value
+        eventCount = world.cluster.eventCount
         endedAt = world.now
-        timeline = world.trace.notes
+        timeline = world.cluster.trace.notes
         violations = world.inspector.violations
         convergenceTime = world.inspector.convergedAt.map {
             $0.elapsed(since: world.inspector.settlingBeganAt)
         }
-        marks = world.marks
+        marks = world.cluster.marks
         coverage = world.inspector.coverage
         unavailableCount = world.history.unavailableCount
         outcomes = world.observer.outcomes
         requestCounts = world.clients.map(\.requestCount)
-        latestEvents = world.trace.latestLines
+        latestEvents = world.cluster.trace.latestLines
         answers = Self.count(world.history.operations)
     }
 

@@ -3,6 +3,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 
 /// Writes and reads through the members of a ``RestartRehearsal``, and judges the reads by a ``RestartModel``.
@@ -44,7 +45,7 @@ struct RestartClients {
             let time = chance.next(below: 4) == 0 ? chance.duration(in: .seconds(1) ... .seconds(60)) : nil
             change(
                 key, to: value, for: time, value != nil && chance.next(below: 4) == 0 ? .ifPresent : .always)
-            world.advance(by: duration / count)
+            world.cluster.advance(by: duration / count)
         }
     }
 
@@ -55,10 +56,10 @@ struct RestartClients {
         PlaneCalls.perform(.flush(nil), at: process.life, plane: 0, in: world) { findings, _ in
             isFlushed = findings != nil
         }
-        world.live(until: world.now + .seconds(30)) { isFlushed != nil }
-        world.remark(isFlushed == true ? "flushed" : "the flush has failed")
+        world.cluster.live(until: world.now + .seconds(30)) { isFlushed != nil }
+        world.cluster.remark(isFlushed == true ? "flushed" : "the flush has failed")
         model.flush(isAcknowledged: isFlushed == true, isDurable: isDurable, at: world.now)
-        world.advance(by: .seconds(2))
+        world.cluster.advance(by: .seconds(2))
     }
 
     /// Reads a key; returns whether it has a value, and what is wrong with that.
@@ -77,7 +78,7 @@ struct RestartClients {
         _ key: Int, to value: [UInt8]?, for time: Duration?, _ condition: EntryUpdate.Condition
     ) {
         guard let member = cluster.running.first?.life.member else { return }
-        let wall = world.moment(of: member).wall
+        let wall = world.cluster.moment(of: member).wall
         let expiresAt = time.map { world.now + $0 } ?? .distantFuture
         var update = EntryUpdate(
             key: Self.name(of: key), value: value.map { .store($0) } ?? .delete,
@@ -100,7 +101,7 @@ struct RestartClients {
     private mutating func request(_ request: CacheRequest) -> CacheAnswer {
         let running = cluster.running
         let life = running[chance.next(below: running.count)].life
-        return world.request(request, life: life.number, of: life.member)
+        return world.cluster.request(request, life: life.number, of: life.member)
     }
 
     private mutating func nextValue() -> [UInt8] {

@@ -2,7 +2,9 @@ import GridCollections
 import GridDeterminism
 import GridNode
 import GridPlacement
+import GridSimulatedCluster
 import GridSnapshot
+import GridSnapshotFormat
 
 /// The processes of a ``RestartRehearsal``, which start and end as those of `gridcached` do.
 final class RestartCluster {
@@ -26,7 +28,7 @@ final class RestartCluster {
     var running: [Process] { started.filter { !$0.life.isOver } }
 
     func start(_ member: Int) {
-        world.start(world.members[member])
+        world.cluster.start(world.members[member])
         guard let life = world.members[member].life else {
             preconditionFailure("member \(member) has not started")
         }
@@ -41,7 +43,7 @@ final class RestartCluster {
     }
 
     func kill(_ process: Process) {
-        world.stop(life: process.life.number, of: process.life.member)
+        world.cluster.stop(life: process.life.number, of: process.life.member)
         process.service.stop()
     }
 
@@ -64,7 +66,7 @@ final class RestartCluster {
                 stage.value.withLock { $0 = .leaving }
                 end = world.now + timeout
                 guard !process.life.isOver else { break }
-                world.driveNode(of: process.life) { node, moment, effects in
+                world.cluster.driveNode(of: process.life) { node, moment, effects in
                     node.leave(
                         handingOverFor: Node.handoffTime(within: timeout), at: moment,
                         into: &effects)
@@ -75,7 +77,7 @@ final class RestartCluster {
                 }
             case .over: return kill(process)
             }
-            world.queue.schedule(.step(look), at: world.now + Stage.interval)
+            world.schedule(at: world.now + Stage.interval, look)
         }
         look(world)
     }
@@ -83,7 +85,7 @@ final class RestartCluster {
     /// Lives on until all processes serve together, for 90 seconds at most; returns whether they do.
     func awaitService() -> Bool {
         let processes = running
-        return world.live(until: world.now + .seconds(90)) {
+        return world.cluster.live(until: world.now + .seconds(90)) {
             processes.allSatisfy {
                 $0.life.replica.servesUsers
                     && $0.life.replica.ownership.table.members.count == processes.count
@@ -94,7 +96,7 @@ final class RestartCluster {
     /// Lets all tasks end, which would otherwise keep the world.
     func finish() {
         started.forEach(kill)
-        world.live(until: world.now + .seconds(120)) { started.allSatisfy { $0.host.taskCount == 0 } }
+        world.cluster.live(until: world.now + .seconds(120)) { started.allSatisfy { $0.host.taskCount == 0 } }
     }
 }
 

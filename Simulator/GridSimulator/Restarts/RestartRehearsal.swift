@@ -1,6 +1,8 @@
 import GridDeterminism
 import GridNode
+import GridSimulatedCluster
 import GridSnapshot
+import GridSnapshotFormat
 
 /// Lets clusters of changing members follow one another on one disk, and checks what each of them starts with.
 ///
@@ -67,9 +69,9 @@ package final class RestartRehearsal {
     }
 
     /// What happened, for people.
-    package var account: [String] { world.account }
+    package var account: [String] { world.cluster.account }
 
-    package var digest: UInt64 { world.digest }
+    package var digest: UInt64 { world.cluster.digest }
 
     /// Runs once.
     package func run() throws(Violation) {
@@ -82,7 +84,7 @@ package final class RestartRehearsal {
             if disk.condition == .absent {
                 // Until it is back, the disk cannot be told that its snapshot is outdated.
                 disk.condition = .healthy
-                world.advance(by: .seconds(16))
+                world.cluster.advance(by: .seconds(16))
             }
             try serve()
             changeDisk()
@@ -90,7 +92,7 @@ package final class RestartRehearsal {
             if let unread {
                 try require(.held, disk.manifests.contains { $0.name == unread }, "\(unread) is gone")
             }
-            world.advance(
+            world.cluster.advance(
                 by: chance.duration(in: .milliseconds(10) ... .seconds(chance.next(below: 3) == 0 ? 50 : 3)))
         }
     }
@@ -99,7 +101,9 @@ package final class RestartRehearsal {
 
     private func start(after legacy: Legacy) throws(Violation) {
         let (startedAt, copyCount) = (world.now, isTight ? 1 : 1 + chance.next(below: 3))
-        for index in world.hostedSettings.indices { world.hostedSettings[index].replicaCount = copyCount }
+        for index in world.cluster.layout.settings.indices {
+            world.cluster.layout.settings[index].replicaCount = copyCount
+        }
         // The first member is everybody's seed, and the only one that can be found without the disk.
         var members = (1..<Self.memberCount).filter { _ in chance.next(below: 5) < (isTight ? 4 : 2) }
         if !disk.condition.isSound || members.isEmpty || chance.next(below: 2) == 0 {
@@ -114,7 +118,7 @@ package final class RestartRehearsal {
             cluster.start(member)
             if isOrdered || chance.next(below: 8) == 0 { try awaitService() }
             if isOrdered { clients.write(count: 3, within: .milliseconds(300)) }
-            world.advance(
+            world.cluster.advance(
                 by: chance.duration(in: .zero ... .milliseconds(chance.next(below: 4) == 0 ? 2_500 : 30)))
         }
         try awaitService()
@@ -155,19 +159,19 @@ package final class RestartRehearsal {
                 guard running.count > 1, process.life.member != 0,
                     running.contains(where: { $0.life.member == 0 }) || disk.condition.isSound
                 else { continue }
-                world.advance(by: .seconds(1))
+                world.cluster.advance(by: .seconds(1))
                 cluster.kill(process)
                 cluster.start(process.life.member)
                 try awaitService()
                 try check(.living, .exactOrMiss)
             case 2, 3:
                 disturb()
-                world.undergo(.heal)
+                world.cluster.undergo(.heal)
                 try awaitService()
-                world.advance(by: .seconds(30))
+                world.cluster.advance(by: .seconds(30))
                 try check(.living, .exactOrMiss)
             case 4:
-                world.remark("the disk rots")
+                world.cluster.remark("the disk rots")
                 disk.rot()
             default: break
             }
@@ -182,9 +186,9 @@ package final class RestartRehearsal {
         let cut = chance.next(below: members.count)
         if chance.next(below: 2) == 0 {
             clients.wasPartitioned = true
-            world.undergo(.partition([Array(members[...cut]), Array(members[(cut + 1)...])]))
+            world.cluster.undergo(.partition([Array(members[...cut]), Array(members[(cut + 1)...])]))
         } else {
-            world.undergo(.pause([members[cut]], length))
+            world.cluster.undergo(.pause([members[cut]], length))
         }
         clients.write(count: 10, within: length)
     }
@@ -196,7 +200,7 @@ package final class RestartRehearsal {
         let isDisturbed = !isTight && chance.next(below: 6) == 0
         if isDisturbed { disturb() }
         defer {
-            world.undergo(.heal)
+            world.cluster.undergo(.heal)
             clients.wasPartitioned = false
         }
         guard way >= 3 else {
@@ -222,11 +226,11 @@ package final class RestartRehearsal {
         for process in cluster.running.reversed() {
             cluster.terminate(process)
             clients.write(count: 3, within: chance.duration(in: .zero...spread))
-            if inOrder { world.live(until: world.now + .seconds(90)) { process.life.isOver } }
+            if inOrder { world.cluster.live(until: world.now + .seconds(90)) { process.life.isOver } }
         }
         clients.write(count: 10, within: .milliseconds(300))
         try require(
-            .ending, world.live(until: world.now + .seconds(90)) { cluster.running.isEmpty },
+            .ending, world.cluster.live(until: world.now + .seconds(90)) { cluster.running.isEmpty },
             "a member is still running")
     }
 
@@ -243,12 +247,12 @@ package final class RestartRehearsal {
         let conditions = SimulatedDisk.Condition.allCases
         disk.condition =
             chance.next(below: 2) == 0 ? .healthy : conditions[chance.next(below: conditions.count)]
-        world.remark("the disk is \(disk.condition)")
+        world.cluster.remark("the disk is \(disk.condition)")
     }
 
     private func awaitService() throws(Violation) {
         try require(.available, cluster.awaitService(), "not all members serve together after 90 s")
-        world.advance(by: .milliseconds(100))
+        world.cluster.advance(by: .milliseconds(100))
     }
 
     /// Reads every key; returns how many have a value.
@@ -260,7 +264,7 @@ package final class RestartRehearsal {
             try require(rule, problem == nil, problem ?? "")
             if isHit { count += 1 }
         }
-        world.checkStores()
+        world.cluster.checkStores()
         return count
     }
 

@@ -1,6 +1,8 @@
 import GridCollections
 import GridDeterminism
+import GridSimulatedCluster
 import GridSnapshot
+import GridSnapshotFormat
 
 /// A folder that all simulated members share, and that can go wrong.
 final class SimulatedDisk: ObjectStore {

@@ -3,6 +3,7 @@ import GridIdentity
 import GridLink
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridSnapshot
 
 /// Runs the snapshot service of one process in virtual time: every step of its tasks is an event of the world.
@@ -32,16 +33,16 @@ final class SimulatedSnapshotHost: SnapshotHost, TaskExecutor, @unchecked Sendab
         // The event keeps the executor alive, and runs the job once.
         func run(_: World) {
             if !life.isOver, let end = world.members[life.member].pausedUntil, world.now < end {
-                return world.queue.schedule(.step(run), at: end + .nanoseconds(1))
+                return world.schedule(at: end + .nanoseconds(1), run)
             }
             unsafe job.runSynchronously(on: asUnownedTaskExecutor())
         }
-        world.queue.schedule(.step(run), at: world.now)
+        world.schedule(at: world.now, run)
     }
 
     func sleep(for duration: Duration) async {
         await withCheckedContinuation { continuation in
-            world.queue.schedule(.step { _ in continuation.resume() }, at: world.now + duration)
+            world.schedule(at: world.now + duration) { _ in continuation.resume() }
         }
     }
 
@@ -68,10 +69,10 @@ final class SimulatedSnapshotHost: SnapshotHost, TaskExecutor, @unchecked Sendab
 
     func use(seeds: [NodeAddress]) {
         guard !life.isOver else { return }
-        world.driveNode(of: life) { node, moment, _ in node.use(discoveredSeeds: seeds, at: moment) }
+        world.cluster.driveNode(of: life) { node, moment, _ in node.use(discoveredSeeds: seeds, at: moment) }
     }
 
     func report(_ event: SnapshotEvent) {
-        if !life.isOver { world.note("\(life.id.name): \(event)", .life, by: life.member) }
+        if !life.isOver { world.cluster.note("\(life.id.name): \(event)", .life, by: life.member) }
     }
 }

@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDeterminism
+import GridSimulatedCluster
 
 /// A random scenario whose clients use collections and make transfers, in the cluster of a ``HealthyScenario``.
 ///

@@ -1,6 +1,7 @@
 import GridConfiguration
 import GridDeterminism
 import GridMembership
+import GridSimulatedCluster
 
 /// Delays between the zones of a random scenario: those of one region, or those of several.
 enum DistantZones {

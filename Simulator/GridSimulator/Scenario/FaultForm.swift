@@ -1,4 +1,5 @@
 import GridDocument
+import GridSimulatedCluster
 
 /// How one kind of fault is written in a scenario, and what it means.
 ///
@@ -205,7 +206,7 @@ extension FaultForm {
                 read: { $0.exchangeAddresses() },
                 write: {
                     guard case .exchangeAddresses(let one, let other) = $0 else { return nil }
-                    return sentence([one], "with", Scenario.memberName(other))
+                    return sentence([one], "with", ClusterLayout.memberName(other))
                 }),
             FaultForm(
                 key: "clock_step", example: "b by -300ms",
@@ -231,11 +232,12 @@ extension FaultForm {
 
     private static func names(_ members: [Int]) -> DocumentValue {
         members.count == 1
-            ? .text(Scenario.memberName(members[0])) : .list(members.map { .text(Scenario.memberName($0)) })
+            ? .text(ClusterLayout.memberName(members[0]))
+            : .list(members.map { .text(ClusterLayout.memberName($0)) })
     }
 
     private static func sentence(_ members: [Int], _ words: String...) -> DocumentValue {
-        .text((members.map(Scenario.memberName) + words).joined(separator: " "))
+        .text((members.map(ClusterLayout.memberName) + words).joined(separator: " "))
     }
 }
 

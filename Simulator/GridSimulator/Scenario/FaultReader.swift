@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridDocument
+import GridSimulatedCluster
 
 /// Reads one entry of a timeline: what goes wrong, and to whom.
 struct FaultReader {
@@ -29,7 +30,7 @@ struct FaultReader {
 
     /// One member, or all of a zone: `b`, `zone:north`.
     private var member: ScalarKind<[Int]> {
-        let names = zones.indices.map(Scenario.memberName)
+        let names = zones.indices.map(ClusterLayout.memberName)
         let zones = zones
         return ScalarKind(
             expected: "a node from \(names[0]) to \(names[names.count - 1]), or a zone such as 'zone:north'"

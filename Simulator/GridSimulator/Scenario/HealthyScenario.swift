@@ -2,6 +2,7 @@ import GridConfiguration
 import GridDeterminism
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 
 /// A random scenario in which the ordering contract applies: a good network, more nodes than copies, and clients that
@@ -95,7 +96,7 @@ struct HealthyScenario {
             let count = 1 + chance.next(below: 2) * chance.next(below: max(1, founderCount - 2))
             var leavers = (leaver..<leaver + count).map { $0 % founderCount }
             // A node that joins has to reach a seed node, or it begins a cluster of its own.
-            let seeds = 0..<World.seedNodeCount
+            let seeds = 0..<SimulatedCluster.seedNodeCount
             if !scenario.lateNodes.isEmpty, seeds.allSatisfy(leavers.contains) {
                 leavers.removeAll { $0 == 0 }
             }

@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDeterminism
+import GridSimulatedCluster
 
 /// Large collections and churn in a random scenario.
 enum HeavyCollections {

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 
 /// A random scenario whose clients are loaders and watchers; seven of eight have the healthy cluster of a ``HealthyScenario``.
 extension Scenario {

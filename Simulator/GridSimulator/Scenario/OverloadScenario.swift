@@ -2,6 +2,7 @@ import GridConfiguration
 import GridDeterminism
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 
 /// A cluster of limited CPU capacity that gets a burst of several times as many requests, and later a stall, perhaps with another burst.
 package enum OverloadScenario {

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 
 /// Faults that a seed chooses: written down as a timeline before the run begins.
 package struct RandomFaults: Hashable, Sendable {

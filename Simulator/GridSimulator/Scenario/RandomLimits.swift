@@ -2,6 +2,7 @@ import GridConfiguration
 import GridDeterminism
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 
 /// Limits that a seed chooses so small that a cluster meets them within a minute.

@@ -2,6 +2,7 @@ import GridConfiguration
 import GridDeterminism
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 
 /// A scenario that a seed chooses: the shape of the cluster, its network, its clients, and which kinds of faults there
 /// are at all.

@@ -1,3 +1,5 @@
+import GridSimulatedCluster
+
 /// What a run came to that is kept in a file to be run again.
 package struct RunRecording: Hashable, Sendable {
     /// The digest of all events, in hexadecimal digits.

@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDocument
+import GridSimulatedCluster
 
 extension Scenario {
     /// What will happen, in plain words.
@@ -24,7 +25,9 @@ extension Scenario {
     }
 
     private var clusterLines: [String] {
-        let names = nodeCount == 1 ? "a" : "\(Self.memberName(0)) to \(Self.memberName(nodeCount - 1))"
+        let names =
+            nodeCount == 1
+            ? "a" : "\(ClusterLayout.memberName(0)) to \(ClusterLayout.memberName(nodeCount - 1))"
         var lines = [
             "\(nodeCount) nodes, \(names), that start \(startInterval.spelling) apart; each has \(planeCount) data planes.",
             "Their wall clocks are up to \(clockSpread.spelling) apart.",
@@ -35,7 +38,8 @@ extension Scenario {
         if let capacity { lines.append("Each node does \(capacity) units of work per second at most.") }
         if !lateNodes.isEmpty {
             lines.append(
-                "Only the timeline starts \(lateNodes.map(Self.memberName).joined(separator: ", ")).")
+                "Only the timeline starts \(lateNodes.map(ClusterLayout.memberName).joined(separator: ", "))."
+            )
         }
         if !zones.isEmpty {
             lines.append("They are assigned round-robin to the zones \(zones.joined(separator: ", ")).")
@@ -78,6 +82,14 @@ extension Scenario.Healing {
         case .core:
             "a subset of the nodes, chosen by the seed, is repaired; the others stay faulty"
         }
+    }
+}
+
+extension Fault {
+    /// The fault in words, with the conditions that a network changes to.
+    package var account: String {
+        guard case .network(let conditions) = self else { return summary }
+        return "\(summary) to \(conditions.account)"
     }
 }
 

@@ -1,5 +1,6 @@
 package import GridConfiguration
 package import GridDocument
+import GridSimulatedCluster
 
 extension Scenario {
     /// Reads the scenario in `root`, the whole of a document, and reports whatever it does not understand there.

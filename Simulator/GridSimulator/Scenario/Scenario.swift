@@ -1,6 +1,7 @@
 package import GridConfiguration
 import GridNode
 import GridReplication
+package import GridSimulatedCluster
 
 /// Everything about a run; the seed is part of it only when one is to be repeated.
 ///
@@ -68,12 +69,6 @@ package struct Scenario: Hashable, Sendable {
         self.name = name
     }
 
-    /// The name of a member: a to z, then n26 and so on.
-    package static func memberName(_ index: Int) -> String {
-        guard index < 26, let scalar = Unicode.Scalar(UInt32(97 + index)) else { return "n\(index)" }
-        return String(Character(scalar))
-    }
-
     /// The members that take part, in order.
     package var presentNodes: [Int] { (0..<nodeCount).filter { !absentNodes.contains($0) } }
 
@@ -100,13 +95,15 @@ package struct Scenario: Hashable, Sendable {
 }
 
 extension Scenario {
-    /// What an outbox of a member may hold.
-    var outboxLimits: Outbox.Limits {
-        var limits = Outbox.Limits()
-        limits.batchThreshold = configuration.member.outbox.batchThreshold
-        if let outboxKeyCount { limits.keyCount = outboxKeyCount }
-        if let outboxByteCount { limits.carriedByteCount = outboxByteCount }
-        return limits
+    /// The machines and the network of a run.
+    var layout: ClusterLayout {
+        let settings = configuration.memberSettings
+        var layout = ClusterLayout(members: memberZones.map { (settings, $0) }, network: network)
+        (layout.absentMembers, layout.planeCount, layout.clockSpread) = (absentNodes, planeCount, clockSpread)
+        (layout.threadBytesPerSecond, layout.hasLimitedCapacity) = (threadBytesPerSecond, capacity != nil)
+        (layout.outboxKeyCount, layout.outboxByteCount) = (outboxKeyCount, outboxByteCount)
+        (layout.zoneDelays, layout.comparesCopies) = (zoneDelays, comparesCopies)
+        return layout
     }
 
     /// The bounds of a data plane that follow from the settings.

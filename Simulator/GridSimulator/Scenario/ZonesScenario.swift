@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 
 /// A healthy scenario, one with loaders or one with collections, whose nodes are in two or three zones.
 package enum ZonesScenario {

@@ -1,3 +1,5 @@
+import GridSimulatedCluster
+
 extension Fault {
     /// The fault in a cluster that has only the members `present`; `nil` when nothing is left of it.
     func limited(to present: [Int]) -> Fault? {

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 
 /// Makes a failing run as small as it still fails: fewer faults, then fewer nodes, requests and less time.
 ///

@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 
 /// All calls about accounts; whether they may fail is judged at once, and their balances in the end.

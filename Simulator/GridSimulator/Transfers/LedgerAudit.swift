@@ -1,6 +1,7 @@
 import GridCollections
 import GridDeterminism
 import GridNode
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 

@@ -2,6 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridVersioning
 
 /// A client that transfers amounts between accounts, changes single accounts, and audits all of them.

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 
 /// Draws the keys that clients ask for; all clients of a world share one.
 struct KeyChooser: Sendable {

@@ -3,6 +3,7 @@ import GridDeterminism
 import GridLink
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 
 /// The CPUs of the members of a scenario with a ``Scenario/capacity``, and the back-pressure by which they admit their clients.
@@ -117,7 +118,7 @@ final class Processors {
     private func serve(_ plane: Int, of life: MemberLife, at time: Instant, in world: World) {
         func step(in world: World) {
             guard !life.isOver,
-                !world.isDeferred(.step(step), by: world.members[life.member], on: .plane(plane))
+                !world.cluster.isDeferred(world.step(step), by: world.members[life.member], on: .plane(plane))
             else { return }
             let entrance = entrances[life.member][plane]
             guard entrance.dueAt == time else { return }
@@ -128,6 +129,6 @@ final class Processors {
         let entrance = entrances[life.member][plane]
         guard time < entrance.dueAt ?? .distantFuture else { return }
         entrance.dueAt = time
-        world.queue.schedule(.step(step), at: time)
+        world.schedule(at: time, step)
     }
 }

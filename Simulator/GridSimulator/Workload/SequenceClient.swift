@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridIdentity
 import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 

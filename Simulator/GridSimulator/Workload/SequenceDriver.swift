@@ -2,6 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 
 /// Carries the calls of the clients of ``Sequences`` to the nodes, and their replies to the model.
 final class SequenceDriver {
@@ -51,7 +52,7 @@ final class SequenceDriver {
             let member = world.members[call.life.member]
             guard !call.life.isOver else { return finish(client, with: .lost, in: world) }
             guard !member.isPaused(at: world.now) else {
-                return world.queue.schedule(.sequenceStep(client: client), at: world.now + Self.retryDelay)
+                return world.schedule(at: world.now + Self.retryDelay) { $0.sequences.step(client, in: $0) }
             }
             return send(client, in: world)
         }
@@ -65,7 +66,7 @@ final class SequenceDriver {
         pending[client] = PendingCall(
             call: call, ticket: world.model.begin(call, at: life, in: world), life: life,
             plane: client % life.planes.count)
-        world.record(.request, life, machine: .control, text: "sequence")
+        world.cluster.record(.request, life, machine: .control, text: "sequence")
         follow(call, "client \(client) at \(member.name): \(call.account)", at: life, in: world)
         send(client, in: world)
     }
@@ -91,7 +92,7 @@ final class SequenceDriver {
             if page.next == nil {
                 finish(client, with: .listed(pending[client]?.listing.keys ?? []), in: world)
             } else {
-                world.queue.schedule(.sequenceStep(client: client), at: world.now)
+                world.schedule(at: world.now) { $0.sequences.step(client, in: $0) }
             }
         case (.success, _): finish(client, with: .flushed, in: world)
         }
@@ -113,15 +114,16 @@ final class SequenceDriver {
         case .listing: survey = .list(from: call.listing.next, limit: Self.pageKeyCount)
         case .flush(let space): survey = .flush(space)
         }
-        world.drivePlane(call.plane, of: call.life) { plane, moment, effects in
+        world.cluster.drivePlane(call.plane, of: call.life) { plane, moment, effects in
             pending[client]?.handle = .survey(plane.begin(survey, at: moment, into: &effects))
         }
     }
 
     private func send(_ request: CacheRequest, of client: Int, _ call: PendingCall, in world: World) {
-        var answer = clients[client].isNextEmbedded() ? world.answerDirectly(request, by: call.life) : nil
+        var answer =
+            clients[client].isNextEmbedded() ? world.cluster.answerDirectly(request, by: call.life) : nil
         if answer == nil {
-            world.drivePlane(call.plane, of: call.life) { plane, moment, effects in
+            world.cluster.drivePlane(call.plane, of: call.life) { plane, moment, effects in
                 switch plane.begin(request, at: moment, into: &effects) {
                 case .answered(let immediate): answer = immediate
                 case .pending(let id): pending[client]?.handle = .operation(id.rawValue)
@@ -142,7 +144,8 @@ final class SequenceDriver {
             clients[client].hear(answer)
             account = answer.account
         }
-        world.trace.record(.answer, at: world.now, member: call.life.member, machine: .control, text: account)
+        world.cluster.trace.record(
+            .answer, at: world.now, member: call.life.member, machine: .control, text: account)
         follow(call.call, "client \(client): \(account)", at: call.life, in: world)
         world.model.end(call.ticket, with: reply, in: world)
         schedule(client, after: clients[client].nextPause(), in: world)
@@ -151,7 +154,7 @@ final class SequenceDriver {
     private func schedule(_ client: Int, after pause: Duration, in world: World) {
         let time = world.now + pause
         guard time < .zero + (world.scenario.workload.end ?? world.scenario.duration) else { return }
-        world.queue.schedule(.sequenceStep(client: client), at: time)
+        world.schedule(at: time) { $0.sequences.step(client, in: $0) }
     }
 
     /// Adds a line to the account if the call concerns the key that is followed.
@@ -160,6 +163,6 @@ final class SequenceDriver {
     ) {
         guard let followed = world.followedKey else { return }
         if case .request(_, let keys) = call, !keys.contains(followed) { return }
-        world.note(text(), .key, by: life.member)
+        world.cluster.note(text(), .key, by: life.member)
     }
 }

@@ -2,6 +2,7 @@ import GridConfiguration
 import GridDeterminism
 import GridNode
 import GridReplication
+import GridSimulatedCluster
 
 /// One client: decides when it asks for what.
 ///

@@ -1,4 +1,5 @@
 import GridDeterminism
+package import GridSimulatedCluster
 
 /// Draws ranks such that the n-th is drawn in proportion to 1 / n^skew.
 ///

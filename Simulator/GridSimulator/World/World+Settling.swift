@@ -1,12 +1,13 @@
 import GridDeterminism
 import GridMembership
+import GridSimulatedCluster
 
 /// The end of the faults: what is repaired, and what stays broken for good.
 extension World {
     /// Repairs the network and the clocks, and stops the clients.
     func beginSettling() {
-        note("the faults end and the clients stop", .phase)
-        noteHamperedMembers()
+        cluster.note("the faults end and the clients stop", .phase)
+        cluster.noteHamperedMembers()
         model.observe(self)
         if scenario.healing == .core { chooseCore() }
         inspector.beginSettling(in: self)
@@ -15,15 +16,16 @@ extension World {
             member.slowUntil = nil
             unclog(member)
         }
-        heal()
-        network.conditions = scenario.network
-        network.conditions.lossPartsPerMillion = 0
-        network.conditions.corruptionPartsPerMillion = 0
+        cluster.heal()
+        cluster.network.conditions = scenario.network
+        cluster.network.conditions.lossPartsPerMillion = 0
+        cluster.network.conditions.corruptionPartsPerMillion = 0
         // Nobody comes to rest who takes the others for dead time and again.
-        let delay = min(network.conditions.meanDelay, longestBearableDelay)
-        network.conditions.meanDelay = delay
-        network.conditions.minimumDelay = min(network.conditions.minimumDelay, delay)
-        network.delay(scenario.memberZones, by: scenario.zoneDelays, atMost: longestBearableDelay - delay)
+        let delay = min(cluster.network.conditions.meanDelay, cluster.longestBearableDelay)
+        cluster.network.conditions.meanDelay = delay
+        cluster.network.conditions.minimumDelay = min(cluster.network.conditions.minimumDelay, delay)
+        cluster.network.delay(
+            scenario.memberZones, by: scenario.zoneDelays, atMost: cluster.longestBearableDelay - delay)
     }
 
     /// Chooses who is repaired; everybody else stays as broken as it is.
@@ -39,7 +41,7 @@ extension World {
             member.isInCore = chosen[member.index] || !broken[member.index] || member.index == fallback
         }
         let names = members.filter(\.isInCore).map(\.name).joined(separator: " ")
-        note("only the core is repaired: \(names)", .phase)
+        cluster.note("only the core is repaired: \(names)", .phase)
         for member in members {
             if member.isInCore { repair(member) } else { abandon(member) }
         }
@@ -48,17 +50,18 @@ extension World {
     private func isBroken(_ member: SimulatedMember) -> Bool {
         guard member.life != nil, !member.isPaused(at: now), !member.isSlow(at: now) else { return true }
         return members.contains { other in
-            [network[member.index, other.index], network[other.index, member.index]].contains { way in
+            [cluster.network[member.index, other.index], cluster.network[other.index, member.index]].contains
+            { way in
                 way.isBlocked || way.cloggedUntil > now
             }
         }
     }
 
     private func repair(_ member: SimulatedMember) {
-        if member.life == nil { start(member) }
+        if member.life == nil { cluster.start(member) }
         guard member.isPaused(at: now) else { return }
         member.pausedUntil = now
-        resume(member)
+        cluster.resume(member)
     }
 
     private func abandon(_ member: SimulatedMember) {
@@ -68,34 +71,23 @@ extension World {
         let roll = chance.next(below: 4)
         // One whose link flaps may do so for ever, and must not keep the core from coming to rest.
         let core = members.filter(\.isInCore).map(\.index)
-        let isFlapping = roll > 1 && core.contains { network[member.index, $0].flap != nil }
+        let isFlapping = roll > 1 && core.contains { cluster.network[member.index, $0].flap != nil }
         let (isHeard, isHearing) = (roll == 0 || isFlapping, roll == 1 || isFlapping)
         for other in members where other.index != member.index {
-            network[member.index, other.index].isCut = !(isHeard && other.isInCore)
-            network[other.index, member.index].isCut = !(isHearing && other.isInCore)
+            cluster.network[member.index, other.index].isCut = !(isHeard && other.isInCore)
+            cluster.network[other.index, member.index].isCut = !(isHearing && other.isInCore)
         }
         guard isFlapping else { return }
         // Long enough to be given up each time.
-        let time = membershipParameters.suspicionTimeout * 4
-        flap(Flap(from: [member.index], to: core, isOneWay: false, downTime: time, upTime: time))
+        let time = cluster.membershipParameters.suspicionTimeout * 4
+        cluster.flap(Flap(from: [member.index], to: core, isOneWay: false, downTime: time, upTime: time))
     }
 
     private func unclog(_ member: SimulatedMember) {
         for other in members where other.isInCore {
-            network[member.index, other.index].cloggedUntil = .zero
-            network[other.index, member.index].cloggedUntil = .zero
+            cluster.network[member.index, other.index].cloggedUntil = .zero
+            cluster.network[other.index, member.index].cloggedUntil = .zero
         }
     }
 
-    /// Ends all partitions, and whatever flaps, but not those of members outside the core.
-    func heal() {
-        guard network.hasBrokenWays else { return }
-        noteHamperedMembers()
-        for source in members where source.isInCore {
-            for target in members where target.isInCore {
-                network[source.index, target.index].heal()
-            }
-        }
-        resumeStalledStreams()
-    }
 }

@@ -2,7 +2,8 @@ import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridNode
-import GridReplication
+package import GridReplication
+import GridSimulatedCluster
 import GridStore
 import GridVersioning
 
@@ -12,7 +13,7 @@ extension World {
         guard let time = client.nextArrival(after: now), time < Instant.zero + scenario.duration else {
             return
         }
-        queue.schedule(.request(client: client.number), at: time)
+        cluster.schedule(.request(client: client.number), at: time)
     }
 
     /// Who serves a client: the member that it belongs to, or else the next one that runs.
@@ -29,14 +30,14 @@ extension World {
     func releaseClients(of member: SimulatedMember) {
         guard scenario.workload.failsOver else { return }
         for event in member.deferred + member.threads.flatMap(\.waiting.elements) {
-            if case .request = event { queue.schedule(event, at: now) }
+            if case .request = event { cluster.schedule(event, at: now) }
         }
     }
 
     func issueRequest(of client: WorkloadClient) {
         let member = server(of: client.number)
         let plane = Machine.plane(client.number % scenario.planeCount)
-        guard !isDeferred(.request(client: client.number), by: member, on: plane) else { return }
+        guard !cluster.isDeferred(.request(client: client.number), by: member, on: plane) else { return }
         let intention = client.nextIntention(at: now)
         guard let processors, let life = member.life else {
             return issueNext(intention, of: client, at: member)
@@ -62,7 +63,7 @@ extension World {
     func refill(after operation: Int) {
         let member = server(of: history[operation].client)
         let plane = Machine.plane(history[operation].client % scenario.planeCount)
-        guard !isDeferred(.refill(operation: operation), by: member, on: plane),
+        guard !cluster.isDeferred(step { $0.refill(after: operation) }, by: member, on: plane),
             let intention = history[operation].intention
         else { return }
         issue(intention.refill, of: history[operation].client, at: member)
@@ -86,11 +87,12 @@ extension World {
         record.context = inspector.context(of: record, in: self)
         tickets[record.number] = model.begin(.request(request, keys: [record.key]), at: life, in: self)
         history.begin(record)
-        self.record(.request, life, machine: .control, text: record.kind.rawValue)
+        cluster.record(.request, life, machine: .control, text: record.kind.rawValue)
         if followedKey == intention.key {
-            note("operation \(record.number) at \(member.name): \(request.account)", .key, by: member.index)
+            cluster.note(
+                "operation \(record.number) at \(member.name): \(request.account)", .key, by: member.index)
         }
-        if intention.isEmbedded, let answer = answerDirectly(request, by: life) {
+        if intention.isEmbedded, let answer = cluster.answerDirectly(request, by: life) {
             finish(record.number, with: answer)
         } else {
             begin(request, as: record.number, by: life, plane: client % life.planes.count)
@@ -105,7 +107,7 @@ extension World {
     ) {
         var answer: CacheAnswer?
         let size = size ?? (processors == nil ? .ignored : .unknown)
-        drivePlane(number, of: life) { plane, moment, effects in
+        cluster.drivePlane(number, of: life) { plane, moment, effects in
             switch plane.begin(request, size: size, at: moment, into: &effects) {
             case .answered(let immediate): answer = immediate
             case .pending(let id): life.planes[number].operations[id.rawValue] = operation
@@ -114,29 +116,17 @@ extension World {
         if let answer { finish(operation, with: answer) }
     }
 
-    /// What a thread of the process does without any data plane: read and write what this node owns; `nil` when it
-    /// needs one.
-    func answerDirectly(_ request: CacheRequest, by life: MemberLife) -> CacheAnswer? {
-        let replica = life.replica
-        let wall = members[life.member].wall(at: now)
-        life.isStoreUsed = true
-        var woken: [Outbox] = []
-        defer { for outbox in woken { post(.wokenOutbox(outbox), of: life) } }
-        return Executor(replica).answer(request, at: wall, waking: &woken)
-    }
-
     /// A client is told the answer.
-    func finish(_ operation: Int, with answer: CacheAnswer) {
-        guard !takeOutsideAnswer(answer, to: operation) else { return }
+    package func finish(_ operation: Int, with answer: CacheAnswer) {
         if followedKey == history[operation].key {
-            note("operation \(operation): \(answer.account)", .key, by: history[operation].member)
+            cluster.note("operation \(operation): \(answer.account)", .key, by: history[operation].member)
         }
         guard processors?.isFinal(answer, to: operation, in: self) != false else { return }
         history[operation].answeredAt = now
         history[operation].answer = answer
         history.removePending(operation)
-        markAnswer(answer, to: history[operation].request)
-        trace.record(
+        cluster.markAnswer(answer, to: history[operation].request)
+        cluster.trace.record(
             .answer, at: now, member: history[operation].member, machine: .control, text: answer.account)
         let begunAt = history[operation].begunAt
         history[operation].isOrdered =
@@ -148,7 +138,7 @@ extension World {
         inspector.answered(history[operation], in: self)
         observer.answered(history[operation], in: self)
         if answer == .missing, history[operation].intention != nil {
-            queue.schedule(.refill(operation: operation), at: now)
+            schedule(at: now) { $0.refill(after: operation) }
         }
     }
 
@@ -159,7 +149,7 @@ extension World {
             history[number].isExcused = true
             history.removePending(number)
             if let ticket = tickets.removeValue(forKey: number) { model.end(ticket, with: .lost, in: self) }
-            marks.reach(.coordinatorEnded)
+            cluster.marks.reach(.coordinatorEnded)
         }
     }
 
@@ -167,60 +157,6 @@ extension World {
     func excuseOperations(of member: SimulatedMember) {
         for number in history.pending where history[number].member == member.index {
             history[number].isExcused = true
-        }
-    }
-}
-
-extension CacheRequest {
-    /// The request in a few words.
-    var account: String {
-        switch self {
-        case .read(_, let level, _): "read \(level)"
-        case .orderedRead: "read at the primary"
-        case .boundedRead(_, let staleness): "read of the last \(staleness)"
-        case .update(let update, let concern):
-            switch update.value {
-            case .store: "store, \(update.condition), \(concern)"
-            case .keep: "change the expiry, \(concern)"
-            case .delete: "delete, \(update.condition), \(concern)"
-            case .edit: "edit, \(update.condition), \(concern)"
-            }
-        case .transaction(let transaction, let concern): "\(transaction.steps.count) steps, \(concern)"
-        }
-    }
-}
-
-extension CacheAnswer {
-    /// The kind of answer in a word.
-    package var account: String {
-        switch self {
-        case .found: "found"
-        case .missing: "missing"
-        case .updated(let result): result.isApplied ? "applied" : "skipped"
-        case .decided(let answers): answers == nil ? "declined" : "decided"
-        case .failed(let failure): failure.account
-        }
-    }
-}
-
-extension OperationFailure {
-    /// The kind of failure in a word.
-    package var account: String {
-        switch self {
-        case .timedOut: "timed out"
-        case .ownersUnreachable: "unreachable"
-        case .outdated: "outdated"
-        case .stalenessUnproven: "staleness unproven"
-        case .invalidKey: "invalid key"
-        case .valueTooLarge: "too large"
-        case .clockTooFarAhead: "clock too far ahead"
-        case .outOfMemory: "out of memory"
-        case .overloaded: "overloaded"
-        case .shuttingDown: "shutting down"
-        case .notReady: "not ready"
-        case .needsUpgrade: "needs upgrade"
-        case .notAString: "not a string"
-        case .postponed: "postponed"
         }
     }
 }

@@ -2,6 +2,7 @@ import GridCommandLine
 import GridConfiguration
 import GridDocument
 import GridScenarioFiles
+import GridSimulatedCluster
 import GridSimulator
 
 /// Repeats the runs that a file lists, and names all that fail.

@@ -1,5 +1,6 @@
 import GridCommandLine
 import GridDocument
+import GridSimulatedCluster
 import GridSimulator
 
 /// Makes a failing run as small as possible and writes it to a file, which always has the smallest one so far.

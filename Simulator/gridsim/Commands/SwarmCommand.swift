@@ -1,4 +1,5 @@
 import GridCommandLine
+import GridSimulatedCluster
 import GridSimulator
 
 /// Runs many seeds of a scenario, several at a time, until one fails or all are done.

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridDocument
+import GridSimulatedCluster
 import GridSimulator
 
 /// What the runs of a swarm came to.

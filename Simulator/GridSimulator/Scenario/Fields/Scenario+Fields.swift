@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDocument
+import GridSimulatedCluster
 
 // The table: what a scenario may say, where it is kept, what is permitted, and what it means. Reading, writing and the
 // reference follow from it.

@@ -1,0 +1,46 @@
+import GridNode
+import GridReplication
+import GridSimulatedCluster
+
+extension PlaneCalls {
+    /// Makes a request at a process; `completion` is called in an event of its own.
+    static func perform(
+        _ request: CacheRequest, at life: MemberLife, plane: Int, in world: World,
+        _ completion: @escaping (CacheAnswer?, World) -> Void
+    ) {
+        call(life, plane: plane, in: world, completion) { box, finish, world in
+            world.cluster.drivePlane(plane % life.planes.count, of: life) { plane, moment, effects in
+                switch plane.begin(request, at: moment, into: &effects) {
+                case .answered(let answer): finish(answer)
+                case .pending(let id): box.add(id, finish)
+                }
+            }
+        }
+    }
+
+    /// The same for a survey, whose failure is `nil`, too.
+    static func perform(
+        _ survey: ClusterSurvey, at life: MemberLife, plane: Int, in world: World,
+        _ completion: @escaping (SurveyFindings?, World) -> Void
+    ) {
+        call(life, plane: plane, in: world, completion) { box, finish, world in
+            world.cluster.drivePlane(plane % life.planes.count, of: life) { plane, moment, effects in
+                box.add(plane.begin(survey, at: moment, into: &effects), finish)
+            }
+        }
+    }
+
+    private static func call<Answer>(
+        _ life: MemberLife, plane: Int, in world: World, _ completion: @escaping (Answer?, World) -> Void,
+        _ begin: @escaping (PlaneCalls, @escaping (Answer?) -> Void, World) -> Void
+    ) {
+        let finish: (Answer?) -> Void = { [unowned world] answer in
+            world.schedule(at: world.now) { completion(answer, $0) }
+        }
+        guard !life.isOver else { return finish(nil) }
+        guard let end = world.cluster.pauseEnd(of: life.member) else {
+            return begin(life.planes[plane % life.planes.count].calls, finish, world)
+        }
+        world.schedule(at: end) { call(life, plane: plane, in: $0, completion, begin) }
+    }
+}
