@@ -63,7 +63,10 @@ struct HeldLease: Sendable {
         switch result.content {
         case .bytes(let value):
             let expiry = cache.expiryChange(result.expiry ?? entries.expiry, of: lease.key, mayBeStale: true)
-            return await apply { $0.fill(with: value, expiry: expiry) }
+            return await apply { [entries] in
+                entries.sharedFill(of: $0, with: value, expiry: expiry)
+                    ?? $0.fill(with: value, expiry: expiry)
+            }
         case .absence:
             // Without negative caching, not even a member whose clock is behind is to believe it.
             let end = entries.options.negativeTimeToLive.map { cache.wall + $0 } ?? cache.wall - .seconds(1)

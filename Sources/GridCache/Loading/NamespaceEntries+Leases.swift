@@ -33,4 +33,25 @@ extension NamespaceEntries {
         }
         return hasWaited || wall < failed.retryAt && options.failureBackoff > .zero
     }
+
+    /// Stores a loaded value beside the fresh values of other schema versions; `nil` if there are none, or it cannot.
+    ///
+    /// Otherwise two versions of an app would replace each other's values during a deploy. The entry ends as soon as any of its
+    /// values would: it gets all tags, the earlier basis and the earlier expiry.
+    func sharedFill(of lease: Lease, with value: [UInt8], expiry: EntryUpdate.ExpiryChange) -> EntryUpdate? {
+        guard let held = lease.replaced, held.standing(at: cache.wall) == .fresh,
+            let heldLabel = held.parsedLabel,
+            let bytes = SchemaValues(stored: value).merged(with: SchemaValues(stored: held.value))?.bytes
+        else { return nil }
+        var shared = lease
+        shared.label.tags += heldLabel.tags.filter { !lease.label.tags.contains($0) }
+        shared.label.basis = min(lease.label.basis, heldLabel.basis)
+        guard shared.label.tags.count <= EntryLabel.maximumTagCount + 1,
+            bytes.count + shared.label.bytes.count <= cache.options.maximumValueByteCount,
+            !cache.replica.tags.fences.covers(shared.label)
+        else { return nil }
+        let end: WallTime? =
+            if case .at(let time) = expiry { min(time, held.expiry ?? time) } else { held.expiry }
+        return shared.fill(with: bytes, expiry: end.map { .at($0) } ?? .never)
+    }
 }

@@ -31,9 +31,16 @@ public struct CacheCodec<Value>: Sendable {
         _ format: DecoderID.Format?, encode: @escaping @Sendable (Value) throws -> [UInt8],
         decode: @escaping @Sendable ([UInt8]) throws -> Value
     ) {
+        self.init(decoder: DecoderID(format, of: Value.self), encode: encode, decode: decode)
+    }
+
+    init(
+        decoder: DecoderID, encode: @escaping @Sendable (Value) throws -> [UInt8],
+        decode: @escaping @Sendable ([UInt8]) throws -> Value
+    ) {
         self.encode = encode
         self.decode = decode
-        decoder = DecoderID(format, of: Value.self)
+        self.decoder = decoder
     }
 }
 

@@ -87,7 +87,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
             tags: try entries.tags(named: tags), staleWindow: entries.options.staleWindow,
             concern: entries.writeConcern)
         _ = try await revision.carryOut { bytes in
-            new = try await transform(bytes.map { try decoded($0, named: name) })
+            new = try await transform(bytes.flatMap { try decoded($0, named: name) })
             return try new.map(codec.encode)
         }
         return new
@@ -163,13 +163,16 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
             return nil
         }
         let value = try decoded(entry.value, named: name)
-        entries.state.count(.hit)
+        entries.state.count(value == nil ? .miss : .hit)
         return value
     }
 
-    func decoded(_ bytes: [UInt8], named name: [UInt8]) throws(GridCacheError) -> Value {
+    /// Returns `nil` if the entry holds only values of other schema versions.
+    func decoded(_ bytes: [UInt8], named name: [UInt8]) throws(GridCacheError) -> Value? {
         do {
             return try entries.value(of: bytes, named: name, decode: codec.decode)
+        } catch is SchemaValues.OtherVersion {
+            return nil
         } catch {
             entries.state.count(.decodeFailure)
             throw .undecodable(key: String(decoding: name, as: UTF8.self), reason: "\(error)")

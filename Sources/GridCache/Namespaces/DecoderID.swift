@@ -12,7 +12,7 @@ struct DecoderID: Sendable {
 
     private static let customCount = Atomic<UInt64>(0)
 
-    let rawValue: UInt64
+    private(set) var rawValue: UInt64
     /// A shorter value is decoded faster than it is looked up.
     let minimumKeptByteCount: Int
 
@@ -23,5 +23,12 @@ struct DecoderID: Sendable {
             format.map { UInt64(UInt(bitPattern: ObjectIdentifier(type))) | $0.rawValue }
             ?? Self.customCount.add(8, ordering: .relaxed).newValue
         minimumKeptByteCount = format == nil || format == .json ? 0 : 512
+    }
+
+    /// The name of the same decoder for a schema version; addresses leave the upper 16 bits free.
+    func versioned(_ version: UInt16) -> DecoderID {
+        var versioned = self
+        versioned.rawValue ^= UInt64(version) << 48
+        return versioned
     }
 }

@@ -8,7 +8,8 @@ extension GridCache {
         _ name: String, codec: CacheCodec<Value>, expiring expiry: Expiry = .standard,
         options: NamespaceOptions = NamespaceOptions()
     ) -> CacheNamespace<Value> {
-        CacheNamespace(
+        let codec = codec.versioned(UInt16(clamping: options.schemaVersion))
+        return CacheNamespace(
             entries: NamespaceEntries(
                 of: self, name: name, expiring: expiry, options, decoder: codec.decoder), codec: codec)
     }

@@ -31,9 +31,16 @@ public struct NamespaceOptions: Hashable, Sendable {
     public var decodedValues = DecodedValueSharing.unlessClasses
     /// The write concern of the namespace's writes and deletes, and of loaded values; `nil` for the cache's default.
     public var writeConcern: WriteConcern?
+    /// The version of the values' type or encoding, from 0 (default) to 65,535; raise it when those change.
+    ///
+    /// A namespace reads only values of its own version. A write, a delete or an invalidation ends those of all versions.
+    public var schemaVersion = 0
 
     /// Makes the default options.
     public init() {}
+
+    /// Makes the default options for a ``schemaVersion``.
+    public init(schemaVersion: Int) { self.schemaVersion = schemaVersion }
 
     /// Makes options that differ from the defaults in what is given; each parameter is the property of its name.
     public init(
@@ -87,6 +94,9 @@ public struct NamespaceOptions: Hashable, Sendable {
         }
         if let count = maximumConcurrentLoadCount, count < 1 {
             problems.append("maximumConcurrentLoadCount must be at least 1, not \(count)")
+        }
+        if UInt16(exactly: schemaVersion) == nil {
+            problems.append("schemaVersion must be between 0 and \(UInt16.max), not \(schemaVersion)")
         }
         if softTimeout != nil, staleIfError <= .zero {
             problems.append("softTimeout needs staleIfError, which says how old a value may be")
