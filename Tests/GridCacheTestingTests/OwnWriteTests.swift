@@ -31,4 +31,20 @@ struct OwnWriteTests {
             #expect(try await cache.get(key, level: .quorum) == nil)
         }
     }
+
+    @Test("through another member, if a namespace is given their versions")
+    func namespaces() async throws {
+        let cluster = try cluster(zones: [])
+        let texts = cluster.members.map { $0.cache.namespace("texts", of: String.self) }
+        for key in 0..<28 {
+            let (writer, reader) = (texts[key % 7], texts[(key + 1) % 7])
+            try await writer.set(key, to: "old")
+            cluster.advance(by: .seconds(1))
+            for _ in 0..<3 { #expect(try await reader.get(key) == "old") }
+
+            #expect(try await reader.get(key, atLeast: writer.set(key, to: "new")) == "new")
+            #expect(try await reader.get(key, atLeast: writer.set(key, to: "newer")) { "loaded" } == "newer")
+            #expect(try await reader.get(key, atLeast: writer.delete(key)) { "loaded" } == "loaded")
+        }
+    }
 }

@@ -38,6 +38,29 @@ extension CacheNamespace {
         return try await value(named: name(of: key), tags: tags, allowsAbsence: true, load)
     }
 
+    /// Gets or loads a value that is not older than `version`, which a write or a delete has returned at any member.
+    public func get(
+        _ key: some CacheKey, atLeast version: EntryVersion?, tags: [String] = [],
+        orLoad load: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value {
+        if version == nil, let value = localValue(of: key) { return value }
+        guard
+            let value = try await value(
+                named: name(of: key), atLeast: version, tags: tags, allowsAbsence: false, load)
+        else { preconditionFailure("a loader without absences gave none") }
+        return value
+    }
+
+    /// The same for an origin that may have no value.
+    @_disfavoredOverload
+    public func get(
+        _ key: some CacheKey, atLeast version: EntryVersion?, tags: [String] = [],
+        orLoad load: @escaping @Sendable () async throws -> Value?
+    ) async throws -> Value? {
+        if version == nil, let value = localValue(of: key) { return value }
+        return try await value(named: name(of: key), atLeast: version, tags: tags, allowsAbsence: true, load)
+    }
+
     /// The values of many keys; `load` is given those that are missing and that no other caller is loading.
     ///
     /// A key that `load` leaves out has no value. It is called again, with all that is left, if loads of other callers fail.
@@ -98,11 +121,11 @@ extension CacheNamespace {
 
     @usableFromInline
     func value(
-        named name: [UInt8], tags: [String], allowsAbsence: Bool,
+        named name: [UInt8], atLeast version: EntryVersion? = nil, tags: [String], allowsAbsence: Bool,
         storing options: (@Sendable (Value) -> EntryOptions)? = nil,
         _ load: @escaping @Sendable () async throws -> Value?
     ) async throws -> Value? {
-        let hit = try await hit(named: name)
+        let hit = try await hit(named: name, atLeast: version)
         if let hit, !hit.isDue { return hit.value }
         let loader = try loader(of: [name], tags: tags, allowsAbsence: allowsAbsence, storing: options) { _ in
             [try await load()]
@@ -136,10 +159,12 @@ extension CacheNamespace {
     }
 
     /// The value that a plain read finds, and whether it is due for a refresh.
-    private func hit(named name: [UInt8]) async throws(GridCacheError) -> (value: Value, isDue: Bool)? {
+    private func hit(named name: [UInt8], atLeast version: EntryVersion? = nil) async throws(GridCacheError)
+        -> (value: Value, isDue: Bool)?
+    {
         let entry: FoundEntry?
         do {
-            entry = try await entries.entry(named: name)
+            entry = try await entries.entry(named: name, atLeast: version)
         } catch {
             if case .invalidKey = error { throw error }
             if case .notAString = error { throw error }

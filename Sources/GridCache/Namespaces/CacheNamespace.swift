@@ -29,6 +29,16 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
         return try await value(named: name(of: key))
     }
 
+    /// The value of `key`, not older than `version`, which a write or a delete has returned at any member.
+    ///
+    /// - Throws: ``GridCacheError``, as ``GridCache/GridCache/get(_:level:atLeast:)`` does, and for a value that does not decode.
+    public func get(_ key: some CacheKey, atLeast version: EntryVersion?) async throws(GridCacheError)
+        -> Value?
+    {
+        guard let version else { return try await get(key) }
+        return try await value(named: name(of: key), atLeast: version)
+    }
+
     /// The values of those keys that have one.
     ///
     /// - Throws: ``GridCacheError``, as ``get(_:)`` does.
@@ -157,8 +167,10 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     }
 
     @usableFromInline
-    func value(named name: [UInt8]) async throws(GridCacheError) -> Value? {
-        guard let entry = try await entries.entry(named: name) else {
+    func value(named name: [UInt8], atLeast version: EntryVersion? = nil) async throws(GridCacheError)
+        -> Value?
+    {
+        guard let entry = try await entries.entry(named: name, atLeast: version) else {
             entries.state.count(.miss)
             return nil
         }

@@ -118,14 +118,18 @@ final class NamespaceEntries: Sendable {
     /// The live entry under a name, from whichever member has it; a sliding expiry is renewed.
     ///
     /// It follows ``localValue(forKey:)``, which has looked for a near copy; the data plane finds one that is due for renewal.
-    func entry(named name: [UInt8]) async throws(GridCacheError) -> FoundEntry? {
+    func entry(named name: [UInt8], atLeast version: EntryVersion?) async throws(GridCacheError)
+        -> FoundEntry?
+    {
         try checkOptions()
         let (level, wall) = (cache.options.readLevel, cache.wall)
-        let known = level == .one ? replica.localAnswer(forKey: name.span, at: wall) : nil
+        let known = level == .one && version == nil ? replica.localAnswer(forKey: name.span, at: wall) : nil
         var entry: FoundEntry?
         if case .found(let found) = known { entry = found }
         guard entry?.kind == nil else { throw .notAString }
-        if known == nil { entry = try await cache.fetch(.read(key: name, level: level.core)) }
+        if known == nil {
+            entry = try await cache.fetch(.read(key: name, level: level.core, floor: version?.core))
+        }
         guard options.slidesExpiry, case .after(let time) = expiry, let end = entry?.expiry,
             time - end.elapsed(since: wall) >= time / 8
         else { return entry }
