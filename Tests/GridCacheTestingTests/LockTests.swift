@@ -307,4 +307,14 @@ struct LockTests {
         await cache.shutdown()
         await #expect(throws: GridCacheError.shutDown) { try await cache.withLock("l") { _ in } }
     }
+
+    @Test("The body may capture a closure that does not escape")
+    func nonEscapingBody() async throws {
+        let cache = try TestCluster(memberCount: 1)[0].cache
+        func guarded(_ work: @Sendable () -> Int) async throws -> Int {
+            try await cache.withLock("a") { _ in work() }
+        }
+
+        for number in 0..<200 { #expect(try await guarded { number } == number) }
+    }
 }

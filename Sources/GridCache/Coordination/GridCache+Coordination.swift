@@ -12,7 +12,7 @@ extension GridCache {
     public func withLock<Output: Sendable>(
         _ name: String, leaseDuration: Duration = .seconds(10),
         waitingAtMost timeout: Duration = .seconds(30),
-        _ body: @escaping @Sendable (_ fencingToken: Int64) async throws -> Output
+        _ body: @Sendable (_ fencingToken: Int64) async throws -> Output
     ) async throws -> Output {
         let entry = try LockEntry(name, of: self, lasting: leaseDuration)
         let timeout = min(max(timeout, .zero), .seconds(365 * 86_400))

@@ -24,6 +24,19 @@ final class LockHold: Sendable {
         var renewer: CheckedContinuation<Void, Never>?
     }
 
+    /// Lends a non-escaping body to its task, which may release what it has captured only after its group has returned.
+    private final class Loan<Output>: Sendable {
+        private struct Held { var body: Body<Output>? }
+
+        private let held: Locked<Held>
+
+        init(_ body: @escaping Body<Output>) { held = Locked(Held(body: body)) }
+
+        var body: Body<Output>? { held.withLock { $0 }.body }
+
+        func end() { held.withLock { $0.body = nil } }
+    }
+
     private let entry: LockEntry
     private let state = Locked(State())
     private let granted = Alarm()
@@ -40,14 +53,18 @@ final class LockHold: Sendable {
     /// It leaves the caller's actor, which could be busy when the body is to be cancelled.
     @concurrent
     func run<Output: Sendable>(
-        _ body: @escaping Body<Output>, once acquire: @Sendable () async throws -> LockEntry.Grant
+        _ body: Body<Output>, once acquire: @Sendable () async throws -> LockEntry.Grant
     ) async throws -> Output {
-        try await withThrowingTaskGroup(of: Output.self) { group in
-            // Added first, so that it inherits the caller's executor preference.
-            group.addTask { try await self.runWhenGranted(body) }
-            return try await withTaskExecutorPreference(entry.cache.lockExecutor) {
-                try await RequestUrgency.$isUrgent.withValue(true) {
-                    try await supervise(&group, under: acquire())
+        try await withoutActuallyEscaping(body) { body in
+            let loan = Loan(body)
+            defer { loan.end() }
+            return try await withThrowingTaskGroup(of: Output.self) { group in
+                // Added first, so that it inherits the caller's executor preference.
+                group.addTask { try await self.runWhenGranted(loan) }
+                return try await withTaskExecutorPreference(entry.cache.lockExecutor) {
+                    try await RequestUrgency.$isUrgent.withValue(true) {
+                        try await supervise(&group, under: acquire())
+                    }
                 }
             }
         }
@@ -59,10 +76,12 @@ final class LockHold: Sendable {
         ended.ring()
     }
 
-    private func runWhenGranted<Output>(_ body: Body<Output>) async throws -> Output {
+    private func runWhenGranted<Output>(_ loan: Loan<Output>) async throws -> Output {
         defer { end(as: .finished(at: entry.cache.wall)) }
         await granted.wait()
-        guard let admission = state.withLock({ $0.admission }), !isShutDown, !Task.isCancelled else {
+        guard let admission = state.withLock({ $0.admission }), !isShutDown, !Task.isCancelled,
+            let body = loan.body
+        else {
             throw CancellationError()
         }
         return try await body(admission.get())

@@ -24,7 +24,7 @@ struct LockWaiter: Sendable {
     }
 
     /// Takes the lock, runs `body` and releases the lock.
-    func run<Output: Sendable>(_ body: @escaping @Sendable (Int64) async throws -> Output) async throws
+    func run<Output: Sendable>(_ body: @Sendable (Int64) async throws -> Output) async throws
         -> Output
     {
         cache.lockQueues.add(alarm, for: entry.key)
