@@ -31,7 +31,7 @@ extension GridCache.Options {
             for warning in configuration.warnings { onWarning(warning.description) }
             self.init(configuration)
             if configuration.origin(of: "hot_cache_size") == .standard {
-                hotCacheCapacity = Self().hotCacheCapacity
+                nearCacheCapacity = Self().nearCacheCapacity
             }
             // The app shares the container, so the library's default applies and not the sidecar's.
             if configuration.origin(of: "storage.max_memory_mb") == .standard {

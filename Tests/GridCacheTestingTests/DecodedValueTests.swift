@@ -176,7 +176,7 @@ struct DecodedValueTests {
     @Test("Decoded values and the near cache can be switched off")
     func switches() async throws {
         #expect(try await !isKept("v", .never, in: try TestCluster(memberCount: 1)))
-        let cluster = try TestCluster.ofFour { ($0.decodedValueLimitInBytes, $0.hotCacheCapacity) = (0, 0) }
+        let cluster = try TestCluster.ofFour { ($0.decodedValueLimitInBytes, $0.nearCacheCapacity) = (0, 0) }
         #expect(try await !isKept("v", in: cluster))
         for member in 0..<4 { try await warm(cluster.texts(at: member), in: cluster) }
 
@@ -186,7 +186,7 @@ struct DecodedValueTests {
     @Test("Decoded values and near copies stay within their limits")
     func limits() async throws {
         let cluster = try TestCluster.ofFour {
-            ($0.decodedValueLimitInBytes, $0.hotCacheLimitInBytes) = (40_000, 20_000)
+            ($0.decodedValueLimitInBytes, $0.nearCacheLimitInBytes) = (40_000, 20_000)
         }
         let lists = cluster[0].cache.namespace("n", of: [Int].self)
         for key in 0..<600 {

@@ -10,7 +10,7 @@ struct LockVisibilityTests {
     init() throws {
         cluster = try TestCluster.ofFour { options in
             options.batchWindow = .milliseconds(100)
-            options.hotCacheCapacity = 100
+            options.nearCacheCapacity = 100
         }
         cluster[1].stepClock(by: .milliseconds(200))
         cluster[2].stepClock(by: .milliseconds(-200))

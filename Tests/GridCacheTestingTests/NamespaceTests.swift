@@ -150,7 +150,7 @@ struct NamespaceTests {
 
     @Test("An invalidation reaches every member and near cache, and spares other and later entries")
     func invalidation() async throws {
-        let cluster = try TestCluster.ofFour { $0.hotCacheCapacity = 64 }
+        let cluster = try TestCluster.ofFour { $0.nearCacheCapacity = 64 }
         for key in 0..<10 {
             try await cluster.texts(at: key % 4).set(key, to: "v", tags: ["all", "mod \(key % 2)"])
         }

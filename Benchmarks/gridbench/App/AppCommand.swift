@@ -155,7 +155,7 @@ struct AppCommand {
         for isOn in [false, true] {
             let cluster = try await LoopbackCluster.start(4, replicaCount: 2) {
                 ($0.memoryLimitInBytes, $0.maximumValueByteCount) = (8 << 20, 1 << 16)
-                if !isOn { ($0.hotCacheCapacity, $0.decodedValueLimitInBytes) = (0, 0) }
+                if !isOn { ($0.nearCacheCapacity, $0.decodedValueLimitInBytes) = (0, 0) }
             }
             let calls = cluster.members.map { AppWorkload.call(at: $0) }
             let loadCounts = Locked<[UInt64]>([])

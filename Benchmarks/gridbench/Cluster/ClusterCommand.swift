@@ -29,7 +29,7 @@ struct ClusterCommand {
         for measure in measures {
             let cluster = try await LoopbackCluster.start(3, replicaCount: measure == .reads ? 1 : 3) {
                 // Every read is to be remote.
-                $0.hotCacheCapacity = 0
+                $0.nearCacheCapacity = 0
             }
             switch measure {
             case .rest:

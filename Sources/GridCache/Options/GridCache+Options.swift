@@ -133,12 +133,12 @@ extension GridCache {
         /// How many keys of other members the near cache holds at most: up to a million (default); 0 disables it.
         ///
         /// Copies serve reads of level ``ReadLevel/one`` on the caller's thread. See <doc:NearCache>.
-        public var hotCacheCapacity: Int {
+        public var nearCacheCapacity: Int {
             get { member.nearCache.capacity }
             set { member.nearCache.capacity = newValue }
         }
         /// How much of ``memoryLimitInBytes`` the near cache may take: by default a 32nd, and at most an eighth.
-        public var hotCacheLimitInBytes: Int? {
+        public var nearCacheLimitInBytes: Int? {
             get { member.nearCache.limitInBytes }
             set { member.nearCache.limitInBytes = newValue }
         }
@@ -146,7 +146,7 @@ extension GridCache {
         ///
         /// A copy serves until its owner invalidates it, but only for this long after the owner has last shown that its
         /// invalidations arrive.
-        public var hotCacheLifetime: Duration {
+        public var nearCacheLifetime: Duration {
             get { member.nearCache.lifetime }
             set { member.nearCache.lifetime = newValue }
         }
@@ -274,7 +274,7 @@ extension GridCache {
         public init(profile: NetworkProfile = .lan) {
             member.membership = profile.core.configuration
             (readTimeout, writeTimeout) = (profile.core.readTimeout, profile.core.writeTimeout)
-            hotCacheCapacity = NearCacheSettings.maximumCapacity
+            nearCacheCapacity = NearCacheSettings.maximumCapacity
         }
     }
 
@@ -325,8 +325,8 @@ extension GridCache.Options {
         problems.require(0...1_000_000, contains: readRepairsPerSecond, "readRepairsPerSecond")
         problems.require(1 << 20...64 << 30, contains: handOverBytesPerSecond, "handOverBytesPerSecond")
         problems.require(
-            0...NearCacheSettings.maximumCapacity, contains: hotCacheCapacity, "hotCacheCapacity")
-        problems.require(0...Int.max, contains: hotCacheLimitInBytes ?? 0, "hotCacheLimitInBytes")
+            0...NearCacheSettings.maximumCapacity, contains: nearCacheCapacity, "nearCacheCapacity")
+        problems.require(0...Int.max, contains: nearCacheLimitInBytes ?? 0, "nearCacheLimitInBytes")
         problems.require(0...Int.max, contains: decodedValueLimitInBytes ?? 0, "decodedValueLimitInBytes")
         problems.require(
             1...StoreConfiguration.maximumValueByteCountLimit, contains: maximumValueByteCount,
@@ -375,7 +375,7 @@ extension GridCache.Options {
             "gossipInterval must not exceed suspectTimeout, or a member cannot learn that it is suspected: "
                 + "\(gossipInterval) is longer than \(suspectTimeout)")
         problems.require(.zero...(.seconds(10)), contains: batchWindow, "batchWindow")
-        problems.require(.milliseconds(1)...(.seconds(10)), contains: hotCacheLifetime, "hotCacheLifetime")
+        problems.require(.milliseconds(1)...(.seconds(10)), contains: nearCacheLifetime, "nearCacheLifetime")
         problems.require(.zero...day, contains: maximumClockOffset, "maximumClockOffset")
         problems.require(.seconds(30)...day * 365, contains: tombstoneGracePeriod, "tombstoneGracePeriod")
         if let defaultTimeToLive {

@@ -93,7 +93,7 @@ struct FlushTests {
 
     @Test("Near copies go with a flush")
     func nearCopies() {
-        let cluster = PlaneCluster(hotCacheCapacity: 64)
+        let cluster = PlaneCluster(nearCacheCapacity: 64)
         let key = cluster.key(ownedBy: [0, 1])
         _ = cluster.write("old", key, .all, at: 0)
         for _ in 0..<3 { _ = cluster.read(key, at: 2) }

@@ -13,7 +13,7 @@ import Testing
 
 @Suite("The near cache")
 struct HotCacheTests {
-    private let cluster = PlaneCluster(hotCacheCapacity: 64)
+    private let cluster = PlaneCluster(nearCacheCapacity: 64)
     private let key: [UInt8]
 
     /// Member 2 holds a copy of `old`, whose primary is member 0.
@@ -266,7 +266,7 @@ struct HotCacheTests {
 
     @Test("Keys of a member without leases are not copied")
     func olderOwner() {
-        let mixed = PlaneCluster(hotCacheCapacity: 64, legacy: [0])
+        let mixed = PlaneCluster(nearCacheCapacity: 64, legacy: [0])
         mixed.plant("old", key, at: 0)
         for _ in 0..<3 {
             #expect(mixed.read(key, at: 2) == "old")

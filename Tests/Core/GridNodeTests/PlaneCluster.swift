@@ -26,11 +26,11 @@ func identity(_ number: Int, epoch: UInt64 = 1, at place: Int? = nil, capabiliti
 private let storeConfiguration = StoreConfiguration(
     shardCount: 1, memoryLimitInBytes: 16 << 20, compressionThresholdInBytes: nil, hashSeed: 7)
 
-func makeReplica(_ number: Int, epoch: UInt64 = 1, hotCacheCapacity: Int = 0, readsFromPrimary: Bool = false)
+func makeReplica(_ number: Int, epoch: UInt64 = 1, nearCacheCapacity: Int = 0, readsFromPrimary: Bool = false)
     -> Replica
 {
     var nearCache = NearCacheSettings()
-    nearCache.capacity = hotCacheCapacity
+    nearCache.capacity = nearCacheCapacity
     return Replica(
         node: identity(number, epoch: epoch).node, store: ShardedStore(storeConfiguration),
         clock: HybridLogicalClock(maximumOffset: .milliseconds(500)),
@@ -78,14 +78,14 @@ final class PlaneCluster {
 
     init(
         _ count: Int = 3, replicaCount: Int = 2, isSettled: Bool = true,
-        limits: Outbox.Limits = Outbox.Limits(), hotCacheCapacity: Int = 0, readsFromPrimary: Bool = false,
+        limits: Outbox.Limits = Outbox.Limits(), nearCacheCapacity: Int = 0, readsFromPrimary: Bool = false,
         legacy: Set<Int> = [], zones: [String] = [],
         _ change: (inout DataPlaneConfiguration) -> Void = { _ in }
     ) {
         var configuration = DataPlaneConfiguration()
         change(&configuration)
         let replicas = (0..<count).map {
-            makeReplica($0, hotCacheCapacity: hotCacheCapacity, readsFromPrimary: readsFromPrimary)
+            makeReplica($0, nearCacheCapacity: nearCacheCapacity, readsFromPrimary: readsFromPrimary)
         }
         self.replicas = replicas
         wire = VirtualWire(

@@ -31,10 +31,10 @@ struct VisibilityTests {
     }
 
     /// Four members with a batch window of a minute, in which the second write of a key waits.
-    private func lazyCluster(hotCacheCapacity: Int = 0, limits: Outbox.Limits = Outbox.Limits())
+    private func lazyCluster(nearCacheCapacity: Int = 0, limits: Outbox.Limits = Outbox.Limits())
         -> (PlaneCluster, key: [UInt8])
     {
-        let cluster = PlaneCluster(4, limits: limits, hotCacheCapacity: hotCacheCapacity) {
+        let cluster = PlaneCluster(4, limits: limits, nearCacheCapacity: nearCacheCapacity) {
             $0.batchWindow = .seconds(60)
         }
         let key = cluster.key(ownedBy: [0, 1])
@@ -80,7 +80,7 @@ struct VisibilityTests {
         "A message follows the invalidation of a near copy, also of a write that its entry node carries",
         arguments: [0, 3])
     func nearCopy(writer: Int) {
-        let (cluster, key) = lazyCluster(hotCacheCapacity: 100)
+        let (cluster, key) = lazyCluster(nearCacheCapacity: 100)
         let subscribers = Subscribers(in: cluster)
         _ = cluster.write("other", cluster.key(ownedBy: [0, 2]), at: 0)
         cluster.wire.advance(by: .seconds(61))

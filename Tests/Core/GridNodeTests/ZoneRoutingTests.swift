@@ -10,9 +10,9 @@ import Testing
 
 extension PlaneCluster {
     /// Members 0 to 2 in one zone and 3 to 5 in another, with three copies of each key.
-    static func inTwoZones(hotCacheCapacity: Int = 0, legacy: Set<Int> = []) -> PlaneCluster {
+    static func inTwoZones(nearCacheCapacity: Int = 0, legacy: Set<Int> = []) -> PlaneCluster {
         let cluster = PlaneCluster(
-            6, replicaCount: 3, hotCacheCapacity: hotCacheCapacity, legacy: legacy,
+            6, replicaCount: 3, nearCacheCapacity: nearCacheCapacity, legacy: legacy,
             zones: ["east", "east", "east", "west", "west", "west"])
         cluster.warmUp()
         return cluster
@@ -379,7 +379,7 @@ struct ZoneRoutingTests {
 
     @Test("A near copy comes from the zone, and neither a change nor a write of concern all leaves it behind")
     func nearCache() {
-        let cached = PlaneCluster.inTwoZones(hotCacheCapacity: 64)
+        let cached = PlaneCluster.inTwoZones(nearCacheCapacity: 64)
         func warmCopy() -> String? {
             for _ in 0..<3 {
                 _ = cached.read(key, at: 5)
