@@ -1,6 +1,7 @@
 internal import GridDeterminism
 internal import GridNode
 internal import GridReplication
+internal import GridStore
 
 // What the options of a namespace make of leases.
 extension NamespaceEntries {

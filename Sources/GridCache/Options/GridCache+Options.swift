@@ -55,7 +55,7 @@ extension GridCache {
         public var zone = ""
         /// How large a share of the keys this member takes, relative to the others: 0 to 100.
         ///
-        /// A member of weight 0 owns nothing, so it comes and goes without moving a slot; see <doc:UsingTheLibrary>.
+        /// A member of weight 0 owns nothing, so it comes and goes without moving a slot; see <doc:ChoosingOptions>.
         public var weight: Int {
             get { member.weight }
             set { member.weight = newValue }

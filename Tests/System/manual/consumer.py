@@ -15,7 +15,7 @@ from Tests.System.manual.terminal import Terminal
 PLACEHOLDER = "file:///path/to/gridcache"
 REQUIREMENT = 'branch: "main"'
 RELEASE = 'from: "0.3.0"'
-WITHOUT_QUIC = f"{REQUIREMENT}, traits: []"
+WITHOUT_QUIC = ", traits: []"
 TIMEOUT_IN_SECONDS = 550
 
 
@@ -30,12 +30,11 @@ def manifest(pages: list[Page]) -> str:
                 raise PageError(
                     f"{block.place}: no test builds `{line}`, which {complete.place} does not have"
                 )
-    for text in [PLACEHOLDER, REQUIREMENT]:
+    for text in [PLACEHOLDER, REQUIREMENT, WITHOUT_QUIC]:
         if text not in complete.code:
             raise PageError(f"{complete.place}: the manifest lacks {text}")
-    for text in [WITHOUT_QUIC, RELEASE]:
-        if not any(text in page.prose for page in pages):
-            raise PageError(f"no page says `{text}`, which the test builds with")
+    if not any(RELEASE in page.prose for page in pages):
+        raise PageError(f"no page says `{RELEASE}`, which the test builds with")
     return complete.code
 
 
@@ -58,8 +57,9 @@ def main() -> None:
     clone, folder = Path(sys.argv[1]).resolve(), Path(sys.argv[2])
     page = Page.read(GETTING_STARTED)
     package = manifest([Page.read(README), page]).replace(PLACEHOLDER, clone.as_uri())
-    run_app(page, package.replace(REQUIREMENT, RELEASE), folder / "with-quic", has_quic=True)
-    run_app(page, package.replace(REQUIREMENT, WITHOUT_QUIC), folder / "without-quic", has_quic=False)
+    release = package.replace(REQUIREMENT, RELEASE).replace(WITHOUT_QUIC, "")
+    run_app(page, release, folder / "with-quic", has_quic=True)
+    run_app(page, package, folder / "without-quic", has_quic=False)
 
 
 if __name__ == "__main__":
