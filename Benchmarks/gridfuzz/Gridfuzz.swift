@@ -7,7 +7,7 @@ import GridTLS
     import Darwin
 #endif
 
-/// The program: has libFuzzer make up what comes in at one ``Entrance``.
+/// The program: has libFuzzer make up what comes in at one ``FuzzTarget``.
 enum Gridfuzz {
     /// How many arguments are not for libFuzzer.
     static let argumentCount = 2
@@ -17,26 +17,26 @@ enum Gridfuzz {
             Has libFuzzer make up what a node receives there, and ends when the node would. FOLDER keeps what led
             somewhere new; the options are those of libFuzzer, such as -max_total_time=60.
 
-        The entrances are \(Entrance.allCases.map(\.rawValue).joined(separator: " ")).
+        The entrances are \(FuzzTarget.allCases.map(\.rawValue).joined(separator: " ")).
         """
 
     /// Makes what is behind the entrance that the arguments name, or explains them and ends the process.
     static func openEntrance() -> (Span<UInt8>) -> Void {
         var program = ProgramDescription(name: "gridfuzz", summary: "fuzz what a node receives")
-        program.commands = Entrance.allCases.map {
+        program.commands = FuzzTarget.allCases.map {
             CommandDescription($0.rawValue, followedBy: CommandOperand(placeholder: "SECRET_FILE"), [], "")
         }
         // All options are libFuzzer's. The usage explains every mistake, so the parser's message is not needed.
         guard
             let command = try? program.parse(
                 ["--"] + CommandLine.arguments.dropFirst().prefix(argumentCount)),
-            let entrance = Entrance(rawValue: command.description.name)
+            let fuzzTarget = FuzzTarget(rawValue: command.description.name)
         else {
             print(usage)
             exit(2)
         }
         do throws(CredentialProblem) {
-            return try entrance.open(secretPath: command.requiredOperand)
+            return try fuzzTarget.open(secretPath: command.requiredOperand)
         } catch {
             print("gridfuzz: \(error)")
             exit(2)

@@ -158,7 +158,7 @@ extension GridCache {
         statistics.uncomparedSlotCount = replica.uncomparedSlotCount
         statistics.clockCorrection = self.replica.clusterTime.correction
         statistics.ownedSlotCount = self.replica.slots.ownedCount
-        statistics.settledSlotCount = self.replica.slots.settledCount
+        statistics.settledSlotCount = self.replica.slots.syncedCount
         statistics.incompleteSlotCount = self.replica.slots.incompleteCount
         statistics.invalidationCount = self.replica.tags.invalidationCount
         statistics.tagByteCount = self.replica.tags.fences.byteCount
@@ -215,9 +215,9 @@ extension GridCache.Statistics {
         tombstoneCount = store.tombstoneCount
         memoryByteCount = store.accountedByteCount
         memoryLimitInBytes = replica.store.memoryLimitInBytes
-        nearHitCount = replica.hotCache.hitCount
+        nearHitCount = replica.nearCache.hitCount
         hitCount = store.hitCount + nearHitCount
-        nearCacheByteCount = replica.hotCache.byteCount
+        nearCacheByteCount = replica.nearCache.byteCount
         decodedValueByteCount = replica.decodedValues.byteCount
         missCount = store.missCount
         deletedMissCount = store.deletedMissCount

@@ -50,7 +50,7 @@ public final class GridCache: Sendable {
 
     /// Starts a member whose occurrences `observer` hears of, on one of the member's threads.
     package convenience init(
-        options: Options, observer: @escaping @Sendable (NodeOccurrence) -> Void
+        options: Options, observer: @escaping @Sendable (NodeEvent) -> Void
     ) throws(GridCacheError) {
         self.init(host: try NodeDriver.running(options, observer: observer), options: options)
     }
@@ -297,8 +297,8 @@ public final class GridCache: Sendable {
     var wall: WallTime { clock.simulatedNow?.wall ?? replica.wall }
 
     /// What this member keeps of a key that it does not own.
-    private func hotCopy(ofKey key: some CacheBytes) -> [UInt8]? {
-        guard replica.hotCache.isEnabled else { return nil }
+    private func localNearCopy(ofKey key: some CacheBytes) -> [UInt8]? {
+        guard replica.nearCache.isEnabled else { return nil }
         return naming.withName(of: key) { replica.nearCopy(ofKey: $0, by: clock)?.value }
     }
 
@@ -308,7 +308,7 @@ public final class GridCache: Sendable {
         of key: some CacheBytes, _ level: ReadLevel?, atLeast version: EntryVersion? = nil
     ) async throws(GridCacheError) -> [UInt8]? {
         let level = level ?? options.readLevel
-        if level == .one, version == nil, let copy = hotCopy(ofKey: key) { return copy }
+        if level == .one, version == nil, let copy = localNearCopy(ofKey: key) { return copy }
         return try await fetch(.read(key: naming.name(of: key), level: level.core, floor: version?.core))?
             .value
     }

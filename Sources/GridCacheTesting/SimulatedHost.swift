@@ -105,11 +105,11 @@ final class SimulatedHost: NodeHost {
     }
 
     func perform(
-        _ survey: ClusterSurvey,
-        _ completion: @escaping @Sendable (Result<SurveyFindings, OperationFailure>) -> Void
+        _ clusterQuery: ClusterQuery,
+        _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
     ) {
-        let result = world.use { $0.survey(survey, life: life, of: member) }
-        switch survey {
+        let result = world.use { $0.clusterQuery(clusterQuery, life: life, of: member) }
+        switch clusterQuery {
         case .invalidate, .flush: deliverNews()
         default: break
         }
@@ -120,7 +120,7 @@ final class SimulatedHost: NodeHost {
         world.use { world in
             world.publish(message, life: life, of: member)
             // Its answer follows the message.
-            _ = world.survey(.visibility, life: life, of: member)
+            _ = world.clusterQuery(.visibility, life: life, of: member)
             world.advance(by: world.newsTime)
         }
     }
@@ -134,7 +134,7 @@ final class SimulatedHost: NodeHost {
     }
 
     /// What is under way arrives; after that, time passes only when other tasks let it.
-    func waitForNews(_ alarm: Alarm) async {
+    func waitForInvalidation(_ alarm: Alarm) async {
         world.countSleepers(by: 1)
         world.use { world in _ = world.live(until: world.now + world.newsTime) { alarm.isRung } }
         await alarm.wait()

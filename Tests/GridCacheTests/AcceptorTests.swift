@@ -112,7 +112,7 @@ private final class Stranger: PeerStream, HandedOverStream, @unchecked Sendable 
         return self
     }
 
-    func handOver() -> any HandedOverStream { self }
+    func handoff() -> any HandedOverStream { self }
     func write(_ bytes: [UInt8]) {}
     func writeDatagram(_ bytes: [UInt8]) {}
     func closeAfterFlush() {}

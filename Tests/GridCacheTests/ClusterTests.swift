@@ -176,9 +176,9 @@ private final class Conflicts: Sendable {
 
     var first: SettingsConflict? { conflicts.withLock { $0.first } }
 
-    func note(_ occurrence: NodeOccurrence) {
+    func note(_ reported: NodeEvent) {
         let conflict =
-            switch occurrence {
+            switch reported {
             case .refused(let stranger): stranger.conflict
             case .troubled(let report): report.conflict
             default: SettingsConflict?.none

@@ -10,6 +10,7 @@ struct FormerNameTests {
         (current.nearCacheCapacity, current.nearCacheLimitInBytes, current.nearCacheLifetime) = (
             7, 8, .seconds(9)
         )
+        (former.handOverBytesPerSecond, current.handoffBytesPerSecond) = (10, 10)
 
         #expect(former == current)
         #expect(former != GridCache.Options())

@@ -13,7 +13,7 @@ struct ListeningTests {
         let address = try #require(NodeAddress("127.0.0.1:0"))
         let configuration = try quickOptions().runtimeConfiguration()
         let loops = EventLoopGroup(count: 1, name: "deaf")
-        let (occurrences, occurred) = AsyncStream.makeStream(of: NodeOccurrence.self)
+        let (reportedEvents, occurred) = AsyncStream.makeStream(of: NodeEvent.self)
         let driver = try NodeDriver(configuration) { occurred.yield($0) }
         let control = ControlDriver(configuration, on: loops.loops[0], planes: [], upkeep: driver.upkeep) {
             occurred.yield($0)
@@ -30,8 +30,8 @@ struct ListeningTests {
         #expect(control.failure == .closed)
         loops.stop()
         occurred.finish()
-        var all: [NodeOccurrence] = []
-        for await occurrence in occurrences { all.append(occurrence) }
+        var all: [NodeEvent] = []
+        for await reported in reportedEvents { all.append(reported) }
         #expect(all == [.failed(.closed)])
     }
 

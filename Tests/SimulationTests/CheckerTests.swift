@@ -103,7 +103,7 @@ struct CheckerTests {
             checker.acknowledge(
                 SurvivalChecker.AcknowledgedWrite(
                     operation: 1, key: 0, floor: .zero, version: version, holders: [0, 1]))
-            checker.handOver(
+            checker.handoff(
                 0, to: [(life: 0, version: version), (life: 1, version: version)], isTogether: isShared)
 
             // The other one still has it, until it gives it up as well.
@@ -175,7 +175,7 @@ struct CheckerTests {
     }
 
     @Test("What all owners hold is theirs, and a former owner that lives need not save it")
-    func handOver() {
+    func handoff() {
         let version = Self.version(milliseconds: 500)
         let empty = Holding(member: 3, version: nil, isLive: false)
         var checker = SurvivalChecker(keyCount: 3)
@@ -186,9 +186,9 @@ struct CheckerTests {
         func isMissed(by life: Int) -> Bool {
             checker.checkOwners([empty], of: 2, isAlive: { $0 == life }, mayBeGone: { _ in false }) != nil
         }
-        checker.handOver(2, to: [(life: 4, version: version), (life: 5, version: nil)], isTogether: true)
+        checker.handoff(2, to: [(life: 4, version: version), (life: 5, version: nil)], isTogether: true)
         #expect(isMissed(by: 0))
-        checker.handOver(2, to: [(life: 4, version: version), (life: 5, version: version)], isTogether: true)
+        checker.handoff(2, to: [(life: 4, version: version), (life: 5, version: version)], isTogether: true)
 
         #expect(!isMissed(by: 0))
         #expect(isMissed(by: 5))
@@ -302,7 +302,7 @@ struct CheckerTests {
     func prematureSettling() {
         let holdings = [
             Holding(member: 0, version: Self.version(milliseconds: 500), isLive: true),
-            Holding(member: 1, version: nil, isLive: false, isSettled: true),
+            Holding(member: 1, version: nil, isLive: false, isSynced: true),
         ]
 
         #expect(!MissChecker().isSurelyPresent(holdings, mayLag: true) { _ in true })

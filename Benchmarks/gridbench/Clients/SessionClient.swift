@@ -73,7 +73,7 @@ final class SessionClient {
                     pendingCount -= 1
                     _ = session.resume(with: answer, for: Int(operation.rawValue))
                 }
-            case .performAll, .survey, .resubscribe, .track, .monitor, .administer, .postpone,
+            case .performAll, .clusterQuery, .resubscribe, .track, .monitor, .administer, .postpone,
                 .block, .deliverOutput, .close, .abort:
                 throw CommandProblem(message: "a request took the slow path")
             }

@@ -56,7 +56,7 @@ final class StoreWorkbench: Sendable {
     func firstStamp() -> UInt64 { latestStamp.load(ordering: .relaxed) }
 
     /// Makes the writes of the next order newer than all before.
-    func finishOrder() { latestStamp.add(UInt64(uniform.count), ordering: .relaxed) }
+    func finishForwardedRequest() { latestStamp.add(UInt64(uniform.count), ordering: .relaxed) }
 
     /// The number of a key that is not there yet.
     func nextNewKey() -> Int { keyCount + addedCount.add(1, ordering: .relaxed).oldValue }

@@ -206,7 +206,7 @@ final class ModelCluster {
         guard var handoff = handoff.take() else { return }
         // Each receiver limits what it takes, and a join has one.
         handoff.allowedByteCount +=
-            seconds * Double(shape.settings.dataPlane.handOverBytesPerSecond) * scale * miniature.sizeScale
+            seconds * Double(shape.settings.dataPlane.handoffBytesPerSecond) * scale * miniature.sizeScale
         while handoff.allowedByteCount > 0, let slot = handoff.pendingSlots.popLast() {
             let former = handoff.formerOwners[slot]
             let byteCount = copy(

@@ -35,7 +35,7 @@ package protocol ClusterObserver: AnyObject {
     func issueRequest(ofClient client: Int)
     /// Returns whether the answer was for one of the observer's own calls.
     func take(_ completed: CompletedOperation, from life: MemberLife, plane: Int) -> Bool
-    func take(_ completed: CompletedSurvey, from life: MemberLife, plane: Int) -> Bool
+    func take(_ completed: CompletedQuery, from life: MemberLife, plane: Int) -> Bool
     /// Takes the answer to an operation that the observer has entered in ``MemberLife/PlaneBox/operations``.
     func finish(_ operation: Int, with answer: CacheAnswer)
 }

@@ -23,7 +23,7 @@ struct GracefulLeave {
         life.isLeaving = true
         cluster.disturb([cluster.members[life.member]], until: end)
         cluster.driveNode(of: life) { node, moment, effects in
-            node.leave(handingOverFor: Self.leavePatience, at: moment, into: &effects)
+            node.leave(handingOffFor: Self.leavePatience, at: moment, into: &effects)
         }
         cluster.queue.schedule(.departure(life, patienceEndsAt: end), at: cluster.now)
     }

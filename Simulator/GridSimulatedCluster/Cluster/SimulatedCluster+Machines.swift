@@ -174,7 +174,7 @@ extension SimulatedCluster {
                 observer?.finish(operation, with: completed.answer)
             }
         }
-        for completed in effects.surveyed
+        for completed in effects.completedQueries
         where observer?.take(completed, from: life, plane: number) != true && !box.calls.take(completed) {
             finish(completed)
         }

@@ -49,7 +49,7 @@ package final class SimulatedCluster {
 
     /// The latest request of code outside of the simulation.
     var outside: OutsideRequest?
-    var outsideSurvey: OutsideSurvey?
+    var outsideQuery: OutsideQuery?
     /// The keys that such code has changed.
     var changedKeys = OrderedKeyMap<Bool>()
     /// Called within the event in which a process gets a message to a channel.

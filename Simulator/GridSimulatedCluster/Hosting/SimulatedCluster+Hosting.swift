@@ -156,7 +156,7 @@ extension SimulatedCluster {
         let patience = Node.handoffTime(within: timeout)
         driveNode(of: life) { node, moment, effects in
             node.leave(
-                handingOverFor: patience, upTo: limit - (timeout - patience), at: moment, into: &effects)
+                handingOffFor: patience, upTo: limit - (timeout - patience), at: moment, into: &effects)
         }
         var dueAt: Instant?
         while exchange(&dueAt, with: life.node.departureDueAt) != dueAt, !life.isOver, !life.node.hasLeft {

@@ -84,7 +84,7 @@ package final class MemberInvariants {
         cluster.trace.record(
             state: [
                 UInt64(member.index), life.viewHash, latest.packed, UInt64(store.liveEntryCount),
-                UInt64(store.tombstoneCount), UInt64(life.replica.slots.settledCount),
+                UInt64(store.tombstoneCount), UInt64(life.replica.slots.syncedCount),
                 UInt64(waitingKeyCount), UInt64(waitingSlotCount),
             ], at: cluster.now)
         if inspectionCount % 16 == member.index % 16 {

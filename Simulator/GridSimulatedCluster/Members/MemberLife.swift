@@ -222,7 +222,7 @@ package final class MemberLife {
 
     /// Whether for so long the node has published no ownership and has not been handed any slots.
     package func hasRested(for time: Duration, at now: Instant) -> Bool {
-        max(latestOwnershipAt, replica.slots.latestHandOverAt) + time <= now
+        max(latestOwnershipAt, replica.slots.latestHandoffAt) + time <= now
     }
 
     /// The node has done something after which its view has this revision.

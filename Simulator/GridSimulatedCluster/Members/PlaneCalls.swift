@@ -4,14 +4,14 @@ package import GridReplication
 /// The calls to one data plane whose answers go to closures; each is called once, with `nil` if the process ends first.
 package final class PlaneCalls {
     private var requests: [(id: UInt64, completion: (CacheAnswer?) -> Void)] = []
-    private var surveys: [(id: SurveyID, completion: (SurveyFindings?) -> Void)] = []
+    private var clusterQueries: [(id: ClusterQueryID, completion: (ClusterQueryResults?) -> Void)] = []
 
     package func add(_ id: OperationID, _ completion: @escaping (CacheAnswer?) -> Void) {
         requests.append((id.rawValue, completion))
     }
 
-    package func add(_ id: SurveyID, _ completion: @escaping (SurveyFindings?) -> Void) {
-        surveys.append((id, completion))
+    package func add(_ id: ClusterQueryID, _ completion: @escaping (ClusterQueryResults?) -> Void) {
+        clusterQueries.append((id, completion))
     }
 
     /// Returns whether the answer was to one of these calls.
@@ -23,16 +23,18 @@ package final class PlaneCalls {
         return true
     }
 
-    package func take(_ completed: CompletedSurvey) -> Bool {
-        guard let index = surveys.firstIndex(where: { $0.id == completed.survey }) else { return false }
-        surveys.remove(at: index).completion(try? completed.result.get())
+    package func take(_ completed: CompletedQuery) -> Bool {
+        guard let index = clusterQueries.firstIndex(where: { $0.id == completed.clusterQuery }) else {
+            return false
+        }
+        clusterQueries.remove(at: index).completion(try? completed.result.get())
         return true
     }
 
     /// The process has ended.
     package func abandon() {
         for request in exchange(&requests, with: []) { request.completion(nil) }
-        for survey in exchange(&surveys, with: []) { survey.completion(nil) }
+        for clusterQuery in exchange(&clusterQueries, with: []) { clusterQuery.completion(nil) }
     }
 
 }

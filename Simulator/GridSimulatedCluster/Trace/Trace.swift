@@ -93,11 +93,11 @@ package struct Trace {
         sink != nil || noteCounts[kind.position] < Self.maximumNoteCount
     }
 
-    private mutating func keep(_ occurrence: Occurrence) {
+    private mutating func keep(_ reported: Occurrence) {
         if latest.count < Self.latestCount {
-            latest.append(occurrence)
+            latest.append(reported)
         } else {
-            latest[latestPosition] = occurrence
+            latest[latestPosition] = reported
             latestPosition = (latestPosition + 1) % Self.latestCount
         }
     }
@@ -107,12 +107,12 @@ package struct Trace {
         (latest[latestPosition...] + latest[..<latestPosition]).map(Self.line)
     }
 
-    private static func line(of occurrence: Occurrence) -> String {
-        let machine = TraceEvent.name(ofMachine: occurrence.machine)
-        var line = "\(occurrence.time.inSeconds)  \(ClusterLayout.memberName(occurrence.member)) \(machine)"
-        line += " \(occurrence.kind)"
-        if occurrence.byteCount > 0 { line += " \(occurrence.byteCount)" }
-        if !occurrence.text.isEmpty { line += " \(occurrence.text)" }
+    private static func line(of reported: Occurrence) -> String {
+        let machine = TraceEvent.name(ofMachine: reported.machine)
+        var line = "\(reported.time.inSeconds)  \(ClusterLayout.memberName(reported.member)) \(machine)"
+        line += " \(reported.kind)"
+        if reported.byteCount > 0 { line += " \(reported.byteCount)" }
+        if !reported.text.isEmpty { line += " \(reported.text)" }
         return line
     }
 }

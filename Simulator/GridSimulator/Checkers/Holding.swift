@@ -16,11 +16,11 @@ package struct Holding: Hashable, Sendable {
     package let contentHash: UInt64
     /// Whether the member owns the key in its own view, and whether it is settled in its slot.
     package let isOwner: Bool
-    package let isSettled: Bool
+    package let isSynced: Bool
 
     package init(
         member: Int, version: Version?, isTombstone: Bool = false, isLive: Bool, expiry: WallTime? = nil,
-        contentHash: UInt64 = 0, isOwner: Bool = true, isSettled: Bool = true
+        contentHash: UInt64 = 0, isOwner: Bool = true, isSynced: Bool = true
     ) {
         self.member = member
         self.version = version
@@ -29,14 +29,14 @@ package struct Holding: Hashable, Sendable {
         self.expiry = expiry
         self.contentHash = contentHash
         self.isOwner = isOwner
-        self.isSettled = isSettled
+        self.isSynced = isSynced
     }
 }
 
 extension Holding: CustomStringConvertible {
     package var description: String {
         let name = ClusterLayout.memberName(member)
-        guard let version else { return "\(name): nothing\(isOwner && !isSettled ? " (unsettled)" : "")" }
+        guard let version else { return "\(name): nothing\(isOwner && !isSynced ? " (unsettled)" : "")" }
         return "\(name): \(version)\(isLive ? "" : " (no value)")"
     }
 }

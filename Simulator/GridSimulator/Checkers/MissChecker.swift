@@ -16,7 +16,7 @@ package struct MissChecker {
             if holding.version != nil {
                 guard holding.isLive else { return false }
                 if isCountedOn(holding.member) { isHeld = true }
-            } else if mayLag, holding.isSettled {
+            } else if mayLag, holding.isSynced {
                 return false
             }
         }

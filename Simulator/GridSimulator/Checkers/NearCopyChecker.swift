@@ -24,9 +24,9 @@ struct NearCopyChecker {
         let former = exchange(&orphans, with: [])
         var findings: [String?] = []
         for member in world.members {
-            guard let life = member.life, life.replica.hotCache.byteCount > 0 else { continue }
+            guard let life = member.life, life.replica.nearCache.byteCount > 0 else { continue }
             let (table, now) = (life.replica.ownership.table, member.moment(at: world.now))
-            let bound = life.replica.hotCache.settings.lifetime
+            let bound = life.replica.nearCache.settings.lifetime
             for (key, (bytes, slot)) in keys.enumerated() {
                 guard let copy = life.replica.nearCopy(ofKey: bytes.span, at: now),
                     let primary = table.primary(of: slot).map({ table.members[Int($0)].id })

@@ -75,7 +75,7 @@ package struct SurvivalChecker {
     ///
     /// Whoever owned the key before has handed it over. It may still have a copy, but owes it to nobody. `isTogether`:
     /// whether no part of the cluster is cut off.
-    package mutating func handOver(
+    package mutating func handoff(
         _ key: Int, to owners: [(life: Int, version: Version?)], isTogether: Bool
     ) {
         writes[key] = writes[key].map { write in

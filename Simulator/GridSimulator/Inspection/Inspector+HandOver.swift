@@ -19,7 +19,7 @@ extension Inspector {
     func noteOwners(of key: Int, among holdings: [Holding], isTogether: Bool, in world: World) {
         let owners = holdings.filter(\.isOwner)
         guard areAll(owners, in: world) else { return }
-        survival.handOver(key, to: versions(owners, in: world), isTogether: isTogether)
+        survival.handoff(key, to: versions(owners, in: world), isTogether: isTogether)
         func isAmongMost(_ holding: Holding) -> Bool {
             world.members[holding.member].life?.isAmongMost(of: world) ?? false
         }
@@ -135,7 +135,7 @@ extension Inspector {
         for holding in holdings(of: key, in: world, withContents: false)
         where !holding.isOwner && world.members[holding.member].isInCore {
             guard let life = world.members[holding.member].life,
-                life.hasRested(for: Self.disposalTime, at: world.now),
+                life.hasRested(for: Self.cleanupTime, at: world.now),
                 !life.node.membershipCondition.isHeldDown
             else { continue }
             report(
@@ -146,7 +146,7 @@ extension Inspector {
     }
 
     /// How long after the slots were placed, or the last of them was handed over, a former owner has forgotten them.
-    private static let disposalTime = Duration.seconds(30)
+    private static let cleanupTime = Duration.seconds(30)
 
     /// Checks that no owner holds a value that all owners had replaced or deleted.
     func checkReturn(of key: Int, among holdings: [Holding], in world: World) {

@@ -14,16 +14,16 @@ extension Inspector {
         let (bytes, slot) = keys[key]
         return world.members.compactMap { member in
             guard let life = member.life else { return nil }
-            let (isOwner, isSettled) = (life.replica.owns(slot), life.replica.isSettled(slot))
+            let (isOwner, isSynced) = (life.replica.owns(slot), life.replica.isSynced(slot))
             guard let metadata = life.replica.store.metadata(forKey: bytes.span, in: slot) else {
                 return Holding(
-                    member: member.index, version: nil, isLive: false, isOwner: isOwner, isSettled: isSettled)
+                    member: member.index, version: nil, isLive: false, isOwner: isOwner, isSynced: isSynced)
             }
             return Holding(
                 member: member.index, version: metadata.version, isTombstone: metadata.isTombstone,
                 isLive: metadata.isLive(at: member.wall(at: world.now)), expiry: metadata.expiry,
                 contentHash: withContents ? contentHash(of: key, heldBy: life) : 0, isOwner: isOwner,
-                isSettled: isSettled)
+                isSynced: isSynced)
         }
     }
 
@@ -116,7 +116,7 @@ extension Inspector {
         else { return nil }
         // Who was given the key during the read may have settled before that, and have said rightly that there is none.
         let before = operation.context.membersWithoutKey ?? []
-        let wasGiven = holdings.contains { $0.isSettled && $0.version != nil && before.contains($0.member) }
+        let wasGiven = holdings.contains { $0.isSynced && $0.version != nil && before.contains($0.member) }
         guard !wasGiven else { return nil }
         // Nor is it wrong who had to drop the entry for lack of room, or who is told of one that is being given up. The dropped
         // version may be the oldest: others may hold a newer one that has yet to arrive.

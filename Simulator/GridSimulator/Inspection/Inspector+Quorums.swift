@@ -14,7 +14,7 @@ extension Inspector {
             let life = world.members[operation.member].life
         else { return nil }
         // Who wants one answer takes it from anybody. Under faults a near copy may be older than what any owner holds.
-        let mayBeCopy = level == .one && life.replica.hotCache.isEnabled
+        let mayBeCopy = level == .one && life.replica.nearCache.isEnabled
         let mayLag = mayBeCopy && !world.model.windows.isHealthy(since: world.now)
         guard level != .one || (hasStableViews && !mayLag) else { return nil }
         let ownerCount = life.replica.ownership.table.ownerCount

@@ -35,7 +35,7 @@ struct ChangeJudge {
             guard !explain(update, result, event, by: range, of: timeline, into: &verdicts).isEmpty else {
                 return false
             }
-            if event.isDeletion { timeline.addWitness(event, at: range.lowerBound) }
+            if event.isDeletion { timeline.addRespondent(event, at: range.lowerBound) }
         }
         return true
     }

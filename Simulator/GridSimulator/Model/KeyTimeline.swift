@@ -48,7 +48,7 @@ struct KeyTimeline {
     }
 
     /// The node of `event` has told a client of the state at `index`, or of a later one.
-    mutating func addWitness(_ event: KeyEvent, at index: Int) {
+    mutating func addRespondent(_ event: KeyEvent, at index: Int) {
         states[index].witnesses.append((event.node, event.end))
     }
 

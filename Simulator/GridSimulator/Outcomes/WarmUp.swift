@@ -25,7 +25,7 @@ struct WarmUp {
         let isReady = startingNodes.allSatisfy { node in
             guard let replica = world.members[node].life?.replica else { return false }
             return replica.ownership.table.members.count >= startingNodes.count
-                && replica.slots.settledCount == replica.slots.ownedCount
+                && replica.slots.syncedCount == replica.slots.ownedCount
         }
         if isReady || world.now >= deadline { endedAt = min(world.now, deadline) }
     }

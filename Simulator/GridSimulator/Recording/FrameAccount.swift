@@ -8,7 +8,7 @@ import GridWire
 enum FrameAccount {
     /// The kind of the frames that carry membership messages.
     private static let membershipKind: UInt8 = 16
-    private static let lineageKind: UInt8 = 17
+    private static let partitionHistoryKind: UInt8 = 17
     /// The sender's clock and mark, before a membership message.
     private static let prefixByteCount = 12
     /// How many claims are spelled out.
@@ -44,7 +44,7 @@ enum FrameAccount {
         case HandshakeKind.fragment: "fragment"
         case HandshakeKind.fragmentAcknowledgement: "fragment ack"
         case membershipKind: membership(Array(payload.dropFirst(prefixByteCount)))
-        case lineageKind: "lineage"
+        case partitionHistoryKind: "lineage"
         case DataKind.requestBatch: "requests"
         case DataKind.requestBatchReply: "replies"
         case DataKind.replicate, DataKind.replicateWithDeltas: "batch"
@@ -57,14 +57,14 @@ enum FrameAccount {
         case DataKind.watermarkAnswer: "watermark reply"
         case DataKind.boundedRead: "bounded read"
         case DataKind.boundedAnswer: "bounded read reply"
-        case DataKind.survey: "cluster query"
-        case DataKind.surveyAnswer: "cluster query reply"
+        case DataKind.clusterQuery: "cluster query"
+        case DataKind.clusterQueryAnswer: "cluster query reply"
         case DataKind.publish: "publish"
         case DataKind.unsupported: "unsupported"
-        case DataKind.inquiry: "inquiry"
-        case DataKind.testimony: "inquiry reply"
-        case DataKind.order: "request to primary"
-        case DataKind.orderAnswer: "reply from primary"
+        case DataKind.replicaQuery: "inquiry"
+        case DataKind.replicaQueryResponse: "inquiry reply"
+        case DataKind.forwardedRequest: "request to primary"
+        case DataKind.forwardedAnswer: "reply from primary"
         case DataKind.flush: "flush"
         case DataKind.flushAnswer: "flush reply"
         case DataKind.barrier: "barrier"

@@ -72,7 +72,7 @@ extension Recorder {
             }
         }
         sample[index, .ownedSlots] = ownedSlotCount(of: life)
-        sample[index, .settledSlots] = life.replica.slots.settledCount
+        sample[index, .settledSlots] = life.replica.slots.syncedCount
         let outboxes = life.outboxStatistics
         sample[index, .waitingKeys] = outboxes.waitingKeyCount
         sample[index, .waitingSlots] = outboxes.waitingSlotCount

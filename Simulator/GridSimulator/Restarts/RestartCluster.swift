@@ -68,7 +68,7 @@ final class RestartCluster {
                 guard !process.life.isOver else { break }
                 world.cluster.driveNode(of: process.life) { node, moment, effects in
                     node.leave(
-                        handingOverFor: Node.handoffTime(within: timeout), at: moment,
+                        handingOffFor: Node.handoffTime(within: timeout), at: moment,
                         into: &effects)
                 }
             case .leaving:

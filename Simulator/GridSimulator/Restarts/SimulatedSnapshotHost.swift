@@ -59,9 +59,9 @@ final class SimulatedSnapshotHost: SnapshotHost, TaskExecutor, @unchecked Sendab
         return life.isOver ? nil : body()
     }
 
-    func findings(of survey: ClusterSurvey) async -> SurveyFindings? {
+    func findings(of clusterQuery: ClusterQuery) async -> ClusterQueryResults? {
         await withCheckedContinuation { continuation in
-            PlaneCalls.perform(survey, at: life, plane: 0, in: world) { findings, _ in
+            PlaneCalls.perform(clusterQuery, at: life, plane: 0, in: world) { findings, _ in
                 continuation.resume(returning: findings)
             }
         }

@@ -109,7 +109,7 @@ struct HealthyScenario {
 
     /// Lets the handoff to a new owner take seconds; a member that leaves would not wait so long.
     private mutating func slowHandoff() {
-        scenario.configuration.replication.handOverMebibytesPerSecond = 1
+        scenario.configuration.replication.handoffMebibytesPerSecond = 1
         scenario.configuration.storage.compresses = false
         scenario.workload.valueSizes = Self.largeValues
         guard !scenario.workload.isCacheAside else { return }

@@ -112,7 +112,7 @@ extension Scenario {
         plane.readTimeout = configuration.member.dataPlane.readTimeout
         plane.writeTimeout = configuration.member.dataPlane.writeTimeout
         // What is hot is found in a sample of each thread's reads, and a run must not depend on threads.
-        plane.handsOverHottestFirst = false
+        plane.handsOffHottestFirst = false
         return plane
     }
 }

@@ -9,7 +9,7 @@ final class SequenceDriver {
     /// What a data plane calls a request that is under way.
     private enum Handle: Equatable {
         case operation(UInt64)
-        case survey(SurveyID)
+        case clusterQuery(ClusterQueryID)
     }
 
     private struct PendingCall {
@@ -19,7 +19,7 @@ final class SequenceDriver {
         let plane: Int
         /// `nil` between two pages of a listing.
         var handle: Handle?
-        var listing = SurveyFindings()
+        var listing = ClusterQueryResults()
     }
 
     /// How many keys a page of a listing looks at.
@@ -81,8 +81,10 @@ final class SequenceDriver {
     }
 
     /// The same for a flush or a page of a listing.
-    func take(_ completed: CompletedSurvey, from life: MemberLife, plane: Int, in world: World) -> Bool {
-        guard let client = client(of: .survey(completed.survey), life, plane) else { return false }
+    func take(_ completed: CompletedQuery, from life: MemberLife, plane: Int, in world: World) -> Bool {
+        guard let client = client(of: .clusterQuery(completed.clusterQuery), life, plane) else {
+            return false
+        }
         switch (completed.result, pending[client]?.call) {
         case (.failure(let failure), _): finish(client, with: .answer(.failed(failure)), in: world)
         case (.success(let page), .listing?):
@@ -108,14 +110,14 @@ final class SequenceDriver {
 
     private func send(_ client: Int, in world: World) {
         guard let call = pending[client] else { return }
-        let survey: ClusterSurvey
+        let clusterQuery: ClusterQuery
         switch call.call {
         case .request(let request, _): return send(request, of: client, call, in: world)
-        case .listing: survey = .list(from: call.listing.next, limit: Self.pageKeyCount)
-        case .flush(let space): survey = .flush(space)
+        case .listing: clusterQuery = .list(from: call.listing.next, limit: Self.pageKeyCount)
+        case .flush(let space): clusterQuery = .flush(space)
         }
         world.cluster.drivePlane(call.plane, of: call.life) { plane, moment, effects in
-            pending[client]?.handle = .survey(plane.begin(survey, at: moment, into: &effects))
+            pending[client]?.handle = .clusterQuery(plane.begin(clusterQuery, at: moment, into: &effects))
         }
     }
 

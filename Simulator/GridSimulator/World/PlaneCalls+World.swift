@@ -20,12 +20,12 @@ extension PlaneCalls {
 
     /// The same for a survey, whose failure is `nil`, too.
     static func perform(
-        _ survey: ClusterSurvey, at life: MemberLife, plane: Int, in world: World,
-        _ completion: @escaping (SurveyFindings?, World) -> Void
+        _ clusterQuery: ClusterQuery, at life: MemberLife, plane: Int, in world: World,
+        _ completion: @escaping (ClusterQueryResults?, World) -> Void
     ) {
         call(life, plane: plane, in: world, completion) { box, finish, world in
             world.cluster.drivePlane(plane % life.planes.count, of: life) { plane, moment, effects in
-                box.add(plane.begin(survey, at: moment, into: &effects), finish)
+                box.add(plane.begin(clusterQuery, at: moment, into: &effects), finish)
             }
         }
     }

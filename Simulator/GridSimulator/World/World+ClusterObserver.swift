@@ -63,7 +63,7 @@ extension World: ClusterObserver {
         sequences.take(completed, from: life, plane: plane, in: self)
     }
 
-    package func take(_ completed: CompletedSurvey, from life: MemberLife, plane: Int) -> Bool {
+    package func take(_ completed: CompletedQuery, from life: MemberLife, plane: Int) -> Bool {
         sequences.take(completed, from: life, plane: plane, in: self)
     }
 }

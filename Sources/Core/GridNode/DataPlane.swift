@@ -166,7 +166,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         copyLeases.reachedDeadline(over: &rpc, at: now)
         receiver.reachedDeadline(over: &rpc, at: now)
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
-        replica.sendNews(waking: &rpc.effects.wokenOutboxes)
+        replica.sendInvalidations(waking: &rpc.effects.wokenOutboxes)
         rpc.links.releaseAnswers(at: now.instant)
         rpc.flush()
     }
@@ -210,7 +210,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .outcomes(let outcomes, let rest, let outbox):
             sender.receive(outcomes, rest: rest, of: outbox, over: &rpc, at: now)
         }
-        replica.sendNews(waking: &rpc.effects.wokenOutboxes)
+        replica.sendInvalidations(waking: &rpc.effects.wokenOutboxes)
         rpc.flush()
     }
 
@@ -259,7 +259,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
         sender.ownershipChanged(to: ownership)
         fenceExchange.ownershipChanged(at: now)
-        replica.sendNews(waking: &rpc.effects.wokenOutboxes)
+        replica.sendInvalidations(waking: &rpc.effects.wokenOutboxes)
         rpc.flush()
     }
 
@@ -302,10 +302,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 try plane.boundedReads.begin(
                     id, key: key, maximumStaleness: staleness, tracedBy: trace, over: &plane.rpc, at: now)
             } else if case .transaction(let transaction, let concern) = request {
-                let order = Order(
+                let forwarded = ForwardedRequest(
                     .transaction(transaction), concern, for: .user(id), tracedBy: trace,
                     timeout: plane.configuration.writeTimeout, at: now.instant)
-                try plane.writes.begin(order, over: &plane.rpc, at: now)
+                try plane.writes.begin(forwarded, over: &plane.rpc, at: now)
             }
         }
     }
@@ -333,10 +333,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
         named name: OperationID?, at now: Moment, into effects: inout DataPlaneEffects,
         bytes: () -> (key: [UInt8], operand: [UInt8])
     ) -> BegunOperation {
-        var (request, options, ticket, near) = (request, options, HotCache.Ticket(0), NearRoute?.none)
+        var (request, options, ticket, near) = (request, options, NearCache.Ticket(0), NearRoute?.none)
         let id = name ?? OperationID(rawValue: nextNumber)
         // This plane may not have been told of the published ownership yet.
-        let isCurrent = ownership.localIndex != nil && replica.primacy.goes(by: ownership)
+        let isCurrent = ownership.localIndex != nil && replica.primaryState.goes(by: ownership)
         let ownership = isCurrent ? ownership : replica.ownership
         do throws(OperationFailure) {
             try replica.checkIsServing()
@@ -355,12 +355,12 @@ package struct DataPlane: ~Copyable, LinkOwner {
                             leaseCopies(from: route.owner, under: ownership, at: now, into: &effects)
                         }
                     }
-                    options.wantsNews =
+                    options.wantsInvalidation =
                         ticket != 0
                         || options.isWatched && !ownership.owns(request.fingerprint.slot)
                 }
             } else {
-                options.wantsNews = options.isWatched
+                options.wantsInvalidation = options.isWatched
                 if _slowPath(rpc.spansZones), case .update(let rule, let concern) = request.action {
                     near = NearRoute.of(
                         rule, concern, key: key, request.fingerprint, under: ownership, at: replica, now.wall)
@@ -430,18 +430,18 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
     }
 
-    /// Begins what a user asks for; the answer comes as a ``CompletedSurvey``, perhaps with the effects of this call.
+    /// Begins what a user asks for; the answer comes as a ``CompletedQuery``, perhaps with the effects of this call.
     package mutating func begin(
-        _ survey: ClusterSurvey, at now: Moment, into effects: inout DataPlaneEffects
-    ) -> SurveyID {
+        _ clusterQuery: ClusterQuery, at now: Moment, into effects: inout DataPlaneEffects
+    ) -> ClusterQueryID {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
-        let id = SurveyID(rawValue: nextNumber)
+        let id = ClusterQueryID(rawValue: nextNumber)
         nextNumber += 1
         do throws(OperationFailure) {
             // It is the back-pressure of publishers and precedes a shutdown, so it must not fail. A caller has one at a time.
-            if survey != .visibility { try queries.checkCapacity(for: survey) }
-            switch survey {
+            if clusterQuery != .visibility { try queries.checkCapacity(for: clusterQuery) }
+            switch clusterQuery {
             case .flush(let space): fences.begin(id, of: space, over: &rpc, at: now)
             case .invalidate(let tags):
                 let (count, maximum) = (invalidations.count, configuration.maximumOperationCount)
@@ -450,14 +450,14 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 fenceExchange.claim(at: now)
             case .changes(let question): try changes.begin(id, question, &barrier, over: &rpc, at: now)
             case .visibility:
-                let answer = CompletedSurvey(survey: id, result: .success(SurveyFindings()))
+                let answer = CompletedQuery(clusterQuery: id, result: .success(ClusterQueryResults()))
                 barrier.hold(.answer(answer), over: &rpc, at: now)
-            case .list, .count, .draw, .share, .member, .custody, .snapshots, .delivery:
-                queries.begin(id, survey, over: &rpc, at: now)
+            case .list, .count, .draw, .share, .member, .syncStatus, .snapshots, .delivery:
+                queries.begin(id, clusterQuery, over: &rpc, at: now)
             }
             rpc.flush()
         } catch {
-            rpc.effects.surveyed.append(CompletedSurvey(survey: id, result: .failure(error)))
+            rpc.effects.completedQueries.append(CompletedQuery(clusterQuery: id, result: .failure(error)))
         }
         return id
     }
@@ -466,7 +466,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     ///
     /// While too many messages wait, that of a sender who `canWait` is taken all the same, and any other is dropped.
     ///
-    /// - Returns: whether such a sender should now wait for a ``GridReplication/ClusterSurvey/visibility``.
+    /// - Returns: whether such a sender should now wait for a ``GridReplication/ClusterQuery/visibility``.
     @discardableResult
     package mutating func publish(
         _ message: ChannelMessage, to receiver: NodeID? = nil, canWait: Bool = false, at now: Moment,
@@ -522,8 +522,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
     }
 
     private mutating func resumeDegradedReads(at now: Moment) {
-        while let order = writes.takeDegradedRead() {
-            reads.begin(degraded: order, over: &rpc, at: now)
+        while let forwarded = writes.takeDegradedRead() {
+            reads.begin(degraded: forwarded, over: &rpc, at: now)
         }
     }
 
@@ -571,12 +571,14 @@ package struct DataPlane: ~Copyable, LinkOwner {
             try receiver.serveBatch(message, &reader, from: links.peer(of: link), over: &rpc, at: now)
         case DataKind.replicateIndirectly:
             try receiver.serveIndirectBatch(message, &reader, over: &rpc, at: now)
-        case DataKind.news: try copyLeases.serveNews(&reader, from: links.peer(of: link), at: now.instant)
+        case DataKind.keyInvalidations:
+            try copyLeases.serveInvalidations(&reader, from: links.peer(of: link), at: now.instant)
         case DataKind.renewal: try copyLeases.serveRenewal(message, &reader, over: &rpc, at: now.instant)
         case DataKind.recall: try copyLeases.serveRecall(message, &reader, over: &rpc, at: now)
-        case DataKind.order, DataKind.update, DataKind.transaction:
-            try writes.serveOrder(message, &reader, tracedBy: trace, unless: overload, over: &rpc, at: now)
-        case DataKind.inquiry: try writes.serveInquiry(message, &reader, over: &rpc, at: now)
+        case DataKind.forwardedRequest, DataKind.update, DataKind.transaction:
+            try writes.serveForwardedRequest(
+                message, &reader, tracedBy: trace, unless: overload, over: &rpc, at: now)
+        case DataKind.replicaQuery: try writes.serveReplicaQuery(message, &reader, over: &rpc, at: now)
         case DataKind.flush: try fences.serve(message, &reader, over: &rpc, at: now)
         case DataKind.invalidation:
             try invalidations.serve(message, &reader, over: &rpc, at: now)
@@ -587,10 +589,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case DataKind.postponement:
             // A leave that waited would seem to make no progress.
             guard !replica.isLeaving else { return }
-            rpc.outbox(behind: link, in: replica.ownership)?.postponeLaterHandOvers(
+            rpc.outbox(behind: link, in: replica.ownership)?.postponeLaterHandoffs(
                 until: now.instant + Handoff.postponement)
         case DataKind.nudge: replica.changeLog.nudge()
-        case DataKind.survey, DataKind.barrier:
+        case DataKind.clusterQuery, DataKind.barrier:
             try queries.serve(message, &reader, over: &rpc, at: now)
         case DataKind.boundedRead:
             try boundedReads.serve(&reader, header, on: link, over: &rpc, at: now)
@@ -607,7 +609,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         default: rpc.decline(kind: kind, header, on: link, at: now)
         }
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
-        replica.sendNews(waking: &rpc.effects.wokenOutboxes)
+        replica.sendInvalidations(waking: &rpc.effects.wokenOutboxes)
         removals.claim(at: now)
         resumeDegradedReads(at: now)
     }
@@ -659,13 +661,13 @@ package struct DataPlane: ~Copyable, LinkOwner {
             try changes.receive(&reader, from: node, for: query, &barrier, over: &rpc, at: now)
         case .visibility(let node) where kind == DataKind.drainAnswer:
             barrier.receive(try reader.readUInt64(), from: node, over: &rpc, at: now)
-        case .news(let outbox, let number) where kind == DataKind.recallAnswer:
-            outbox.acknowledgeNews(upTo: number)
+        case .invalidations(let outbox, let number) where kind == DataKind.recallAnswer:
+            outbox.acknowledgeInvalidations(upTo: number)
         case .barrier(let wait, let node) where kind == DataKind.barrierAnswer:
             let answer = (try reader.readBarrierAnswer(), rpc.links.peer(of: message.link))
             queries.receive(answer, from: node, at: wait, over: &rpc, at: now)
-        case .survey(let survey) where kind == DataKind.surveyAnswer:
-            queries.receive(try reader.readMemberAnswer(), for: survey, over: &rpc, at: now)
+        case .clusterQuery(let clusterQuery) where kind == DataKind.clusterQueryAnswer:
+            queries.receive(try reader.readMemberAnswer(), for: clusterQuery, over: &rpc, at: now)
         case .batch(let outbox, let isIndirect) where kind == DataKind.replicated:
             sender.receive(
                 try receiver.readAnswer(&reader), to: key, of: outbox, isIndirect: isIndirect,
@@ -679,9 +681,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .comparison(let outbox) where kind == DataKind.discardAnswer:
             sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
-        case .requestBatch, .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch,
+        case .requestBatch, .read, .boundedRead, .watermark, .flush, .barrier, .clusterQuery, .batch,
             .indirectBatch, .sharedPoll,
-            .comparison, .invalidation, .fences, .changes, .removalHorizon, .visibility, .news:
+            .comparison, .invalidation, .fences, .changes, .removalHorizon, .visibility, .invalidations:
             return
         }
         isTaken = true
@@ -711,10 +713,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .fences(let peer): fenceExchange.fail(peer)
         case .changes(let query, let node): changes.fail(node, for: query, &barrier, over: &rpc, at: now)
         case .visibility(let node): barrier.receive(nil, from: node, over: &rpc, at: now)
-        case .news(let outbox, _): outbox.acknowledgeNews(upTo: nil)
+        case .invalidations(let outbox, _): outbox.acknowledgeInvalidations(upTo: nil)
         case .barrier(let wait, let node):
             queries.receive(nil, from: node, at: wait, over: &rpc, at: now)
-        case .survey(let survey): queries.receive(nil, for: survey, over: &rpc, at: now)
+        case .clusterQuery(let clusterQuery): queries.receive(nil, for: clusterQuery, over: &rpc, at: now)
         case .batch(let outbox, let isIndirect):
             sender.fail(key, of: outbox, isIndirect: isIndirect, over: &rpc, at: now)
         case .indirectBatch(let link, let asked):
@@ -759,7 +761,7 @@ extension PeerRequest {
         case barrier(DeliveryBarrier.Key, node: UInt16)
         case visibility(node: UInt16)
         /// The acknowledgement of the news up to a message.
-        case news(Outbox, number: UInt64)
+        case invalidations(Outbox, number: UInt64)
         /// A batch for the owner behind an outbox, sent to it or to a member that passes it on.
         case batch(Outbox, isIndirect: Bool)
         /// The batch of another member, passed on for it; the answer goes back on its connection.
@@ -767,7 +769,7 @@ extension PeerRequest {
         /// A question of anti-entropy to the owner behind an outbox.
         case comparison(Outbox)
         /// A question of a survey to one member.
-        case survey(ClusterQueries.Key)
+        case clusterQuery(ClusterQueries.Key)
 
         /// Bulk requests keep their order, but other messages may overtake them.
         ///

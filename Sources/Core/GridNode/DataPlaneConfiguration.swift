@@ -17,13 +17,13 @@ package struct DataPlaneConfiguration: Hashable, Sendable {
     package var readRepairsPerSecond = 1_000
     /// How many bytes of whole slots and of hints this plane sends in a second, and how many of slots it calls for from all others together,
     /// so that a hand-over leaves room for requests.
-    package var handOverBytesPerSecond = 64 << 20
+    package var handoffBytesPerSecond = 64 << 20
     /// What this plane adds to the entries of slots that the node sends in a second, and to those that it calls for.
-    package var handOverEntriesPerSecond: Int { max(1, handOverBytesPerSecond / 600) }
+    package var handoffEntriesPerSecond: Int { max(1, handoffBytesPerSecond / 600) }
     /// A slot with more entries than this is compared key by key.
     package var maximumVersionCount = RepairScheduler.maximumVersionCount
     /// Whether a new owner gets the slots first whose keys are read most.
-    package var handsOverHottestFirst = true
+    package var handsOffHottestFirst = true
     /// How long a changed entry waits for company before it is sent.
     package var batchWindow: Duration = .milliseconds(1)
     /// How large a batch grows before it is sent; a single large entry may exceed it.

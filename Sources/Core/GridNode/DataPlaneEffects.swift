@@ -24,15 +24,15 @@ package struct CompletedOperation: Hashable, Sendable {
     package var answer: CacheAnswer
 }
 
-/// Names one ``ClusterSurvey`` of a user for as long as it is under way.
-package struct SurveyID: Hashable, Sendable {
+/// Names one ``ClusterQuery`` of a user for as long as it is under way.
+package struct ClusterQueryID: Hashable, Sendable {
     package let rawValue: UInt64
 }
 
 /// A survey that has come to its end.
-package struct CompletedSurvey: Hashable, Sendable {
-    package let survey: SurveyID
-    package let result: Result<SurveyFindings, OperationFailure>
+package struct CompletedQuery: Hashable, Sendable {
+    package let clusterQuery: ClusterQueryID
+    package let result: Result<ClusterQueryResults, OperationFailure>
 }
 
 /// What a ``DataPlane`` wants from its driver: a buffer that the driver owns and reuses.
@@ -41,7 +41,7 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
     package var links: [LinkEffect] = []
     /// The users' operations that are decided.
     package var completed: [CompletedOperation] = []
-    package var surveyed: [CompletedSurvey] = []
+    package var completedQueries: [CompletedQuery] = []
     /// What other members publish, for those who listen here.
     package var messages: [ChannelMessage] = []
     /// What peers asked for clients that trace their requests.
@@ -72,7 +72,7 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
         // Most events have few effects, and an empty list is not emptied for free.
         if !links.isEmpty { links.removeAll(keepingCapacity: true) }
         if !completed.isEmpty { completed.removeAll(keepingCapacity: true) }
-        if !surveyed.isEmpty { surveyed.removeAll(keepingCapacity: true) }
+        if !completedQueries.isEmpty { completedQueries.removeAll(keepingCapacity: true) }
         if !messages.isEmpty { messages.removeAll(keepingCapacity: true) }
         if !traced.isEmpty { traced.removeAll(keepingCapacity: true) }
         if !wokenOutboxes.isEmpty { wokenOutboxes.removeAll(keepingCapacity: true) }

@@ -23,7 +23,7 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     /// An owner forgets that it has evicted something, and gets it back.
     case evictionRefill = "eviction-refill"
     /// A member forgets what it owned before the new owners have it.
-    case earlyDisposal = "early-disposal"
+    case earlyCleanup = "early-disposal"
     /// A member that hears that it is suspected says nothing.
     case unrefutedSuspicion = "unrefuted-suspicion"
     /// A watermark takes no notice of what waits for the owner.

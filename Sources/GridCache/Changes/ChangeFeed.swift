@@ -83,7 +83,7 @@ final class ChangeFeed: Sendable {
             case .sleep(let isLeader):
                 hasWaited = true
                 if isLeader {
-                    await cache.host.waitForNews(alarm, atMost: ChangeHub.heartbeat)
+                    await cache.host.waitForInvalidation(alarm, atMost: ChangeHub.heartbeat)
                 } else {
                     await alarm.wait()
                 }

@@ -32,6 +32,6 @@ final class HeldLocks: Sendable {
         let holds = state.withLock { exchange(&$0.isShutDown, with: true) ? [] : Array($0.holds.values) }
         guard !holds.isEmpty else { return }
         for hold in holds { hold.shutDown() }
-        await host.waitForNews(released, atMost: limit)
+        await host.waitForInvalidation(released, atMost: limit)
     }
 }

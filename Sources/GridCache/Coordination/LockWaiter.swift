@@ -72,7 +72,7 @@ struct LockWaiter: Sendable {
     }
 
     private func pause(atMost limit: Duration) async {
-        if isWaiting { await cache.host.waitForNews(alarm, atMost: limit) }
+        if isWaiting { await cache.host.waitForInvalidation(alarm, atMost: limit) }
     }
 }
 

@@ -30,10 +30,10 @@ extension GridCache {
         try await find(.count).keyCount
     }
 
-    func find(_ survey: ClusterSurvey) async throws(GridCacheError) -> SurveyFindings {
+    func find(_ clusterQuery: ClusterQuery) async throws(GridCacheError) -> ClusterQueryResults {
         let result = await withCheckedContinuation { continuation in
             // The host answers every question exactly once, when it is shut down too.
-            host.perform(survey) { continuation.resume(returning: $0) }
+            host.perform(clusterQuery) { continuation.resume(returning: $0) }
         }
         switch result {
         case .success(let findings): return findings

@@ -54,7 +54,7 @@ extension GridCache {
 
     /// Invalidates up to 1,024 tags at once, as ``invalidate(tag:)`` does.
     public func invalidate(tags: [String]) async throws(GridCacheError) {
-        let ids = try TagID.all(named: tags, atMost: ClusterSurvey.maximumTagCount)
+        let ids = try TagID.all(named: tags, atMost: ClusterQuery.maximumTagCount)
         if !ids.isEmpty { _ = try await find(.invalidate(ids)) }
     }
 }

@@ -42,7 +42,7 @@ extension NodeDriver: NodeHost {
         DedicatedExecutor(named: name)
     }
 
-    package func waitForNews(_ alarm: Alarm) async { await alarm.wait() }
+    package func waitForInvalidation(_ alarm: Alarm) async { await alarm.wait() }
 
     package func cacheWasReleased() {
         // A cancelled timer may have held the last reference, and a loop cannot wait for its own end.
@@ -70,7 +70,7 @@ extension NodeDriver {
     ///
     /// - Throws: ``GridCacheError/invalidOptions(_:)`` or ``GridCacheError/cannotListen(_:)``; nothing runs then.
     package static func running(
-        _ options: GridCache.Options, observer: @escaping @Sendable (NodeOccurrence) -> Void
+        _ options: GridCache.Options, observer: @escaping @Sendable (NodeEvent) -> Void
     ) throws(GridCacheError) -> NodeDriver {
         let configuration = try options.completeConfiguration()
         let driver: NodeDriver

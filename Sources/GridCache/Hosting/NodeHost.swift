@@ -46,8 +46,8 @@ package protocol NodeHost: AnyObject, Sendable {
 
     /// Asks the cluster about all keys; `completion` is called exactly once, on whatever thread has the answer.
     func perform(
-        _ survey: ClusterSurvey,
-        _ completion: @escaping @Sendable (Result<SurveyFindings, OperationFailure>) -> Void
+        _ clusterQuery: ClusterQuery,
+        _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
     )
 
     /// Gives a message to the observers at all members, at most once and after the writes before it.
@@ -65,7 +65,7 @@ package protocol NodeHost: AnyObject, Sendable {
     func makeDedicatedExecutor(named name: String) -> (any TaskExecutor)?
 
     /// Waits for an alarm that a message of another member may ring.
-    func waitForNews(_ alarm: Alarm) async
+    func waitForInvalidation(_ alarm: Alarm) async
 
     /// Reads the files again that the node proves its membership with, if it has to.
     ///
@@ -86,9 +86,9 @@ package protocol NodeHost: AnyObject, Sendable {
 
 extension NodeHost {
     /// The same, but no longer than `limit`.
-    func waitForNews(_ alarm: Alarm, atMost limit: Duration) async {
+    func waitForInvalidation(_ alarm: Alarm, atMost limit: Duration) async {
         let cancel = schedule(after: limit) { alarm.ring() }
-        await waitForNews(alarm)
+        await waitForInvalidation(alarm)
         cancel()
     }
 

@@ -15,7 +15,7 @@ struct LoadSearch {
         case none
         /// Something that happens in this process.
         case alarm
-        case news(atMost: Duration)
+        case invalidation(atMost: Duration)
     }
 
     private let loader: Loader
@@ -98,8 +98,8 @@ struct LoadSearch {
     private mutating func wait(for pause: Pause) async {
         if case .none = pause { return }
         guard !caller.takeImpatience() else { return await takeStaleValues(of: open) }
-        guard case .news(let limit) = pause else { return await caller.wait.alarm.wait() }
-        await entries.cache.host.waitForNews(caller.wait.alarm, atMost: limit)
+        guard case .invalidation(let limit) = pause else { return await caller.wait.alarm.wait() }
+        await entries.cache.host.waitForInvalidation(caller.wait.alarm, atMost: limit)
     }
 
     /// Settles keys with their stale values, or throws `error`.
@@ -180,7 +180,7 @@ struct LoadSearch {
         let chosen = loading.isEmpty ? busy.first { $0.index == watched?.index } ?? busy.last : nil
         if !isSingle { flights.focus(caller, on: chosen.map { loader.keys[$0.index] }) }
         guard let (index, limit) = chosen else { return .none }
-        guard index != watched?.index else { return .news(atMost: limit) }
+        guard index != watched?.index else { return .invalidation(atMost: limit) }
         let waits = entries.cache.replica.waits
         if let watched { waits.remove(watched.wait) }
         let wait = waits.add(for: loader.keys[index], tags: loader.tags) { [alarm = caller.wait.alarm] _ in

@@ -27,7 +27,7 @@ extension GridCache {
     }
 
     package convenience init(options: Options, sink: EventHandler) throws(GridCacheError) {
-        let occurrences = OccurrenceLog(sink)
-        try self.init(options: options, observer: { occurrences.write($0) })
+        let reportedEvents = NodeEventLog(sink)
+        try self.init(options: options, observer: { reportedEvents.write($0) })
     }
 }

@@ -123,9 +123,9 @@ extension GridCache {
         }
         /// The handoff rate limit per I/O thread, for slots and hints sent and for slots pulled: 1 MiB/s to
         /// 64 GiB/s.
-        public var handOverBytesPerSecond: Int {
-            get { member.dataPlane.handOverBytesPerSecond }
-            set { member.dataPlane.handOverBytesPerSecond = newValue }
+        public var handoffBytesPerSecond: Int {
+            get { member.dataPlane.handoffBytesPerSecond }
+            set { member.dataPlane.handoffBytesPerSecond = newValue }
         }
 
         // MARK: Near cache and decoded values
@@ -323,7 +323,7 @@ extension GridCache.Options {
             1...1_000_000, contains: maximumConnectionCountPerAddress, "maximumConnectionCountPerAddress")
         problems.require(1...100_000, contains: batchThreshold, "batchThreshold")
         problems.require(0...1_000_000, contains: readRepairsPerSecond, "readRepairsPerSecond")
-        problems.require(1 << 20...64 << 30, contains: handOverBytesPerSecond, "handOverBytesPerSecond")
+        problems.require(1 << 20...64 << 30, contains: handoffBytesPerSecond, "handoffBytesPerSecond")
         problems.require(
             0...NearCacheSettings.maximumCapacity, contains: nearCacheCapacity, "nearCacheCapacity")
         problems.require(0...Int.max, contains: nearCacheLimitInBytes ?? 0, "nearCacheLimitInBytes")

@@ -1,5 +1,11 @@
 // Names of earlier releases. They are not deprecated, because apps that treat warnings as errors must still build.
 extension GridCache.Options {
+    /// The same as ``handoffBytesPerSecond``.
+    public var handOverBytesPerSecond: Int {
+        get { handoffBytesPerSecond }
+        set { handoffBytesPerSecond = newValue }
+    }
+
     /// The same as ``nearCacheCapacity``.
     public var hotCacheCapacity: Int {
         get { nearCacheCapacity }

@@ -5,7 +5,7 @@ extension SidecarConfiguration {
     package var memberSettings: MemberSettings {
         var settings = member
         settings.membership = membership.parameters
-        settings.dataPlane.handOverBytesPerSecond = replication.handOverMebibytesPerSecond << 20
+        settings.dataPlane.handoffBytesPerSecond = replication.handoffMebibytesPerSecond << 20
         settings.memoryLimitInBytes = storage.memoryLimitInBytes
         settings.shardCount = storage.shardCount
         settings.maximumValueByteCount = storage.maximumValueByteCount

@@ -66,7 +66,7 @@ extension SidecarConfiguration {
     package struct Replication: Hashable, Sendable {
         package var writeConcern = WriteConcern.one
         package var readLevel = ReadLevel.one
-        package var handOverMebibytesPerSecond = 64
+        package var handoffMebibytesPerSecond = 64
     }
 
     /// How the node speaks with its peers.

@@ -53,25 +53,25 @@ package final class RESPServer: ClientPort {
     private let users: UserDirectory?
     private let credentials: TLSCredentials?
     private let channels = ChannelHub()
-    private let onOccurrence: @Sendable (ServerOccurrence) -> Void
+    private let onEvent: @Sendable (ServerEvent) -> Void
     private let turn = Atomic<UInt>(0)
     private let started = Locked<Administration?>(nil)
 
     /// Claims the port; nobody is served yet.
     ///
     /// Without `users` everybody may do everything. With `credentials` clients have to speak TLS.
-    /// `onOccurrence` runs on any thread; clients can cause occurrences at will.
+    /// `onEvent` runs on any thread; clients can cause occurrences at will.
     ///
     /// - Throws: ``SocketError`` that names the address.
     package init(
         _ configuration: RESPServerConfiguration, users: UserDirectory? = nil,
         credentials: TLSCredentials? = nil,
-        onOccurrence: @escaping @Sendable (ServerOccurrence) -> Void = { _ in }
+        onEvent: @escaping @Sendable (ServerEvent) -> Void = { _ in }
     ) throws(SocketError) {
         var configuration = configuration
         configuration.usesTLS = credentials != nil
         self.configuration = configuration
-        self.onOccurrence = onOccurrence
+        self.onEvent = onEvent
         self.users = users
         self.credentials = credentials
         counters = ServerCounters(maximumClientCount: configuration.maximumClientCount)
@@ -195,7 +195,7 @@ package final class RESPServer: ClientPort {
         _ listener: TCPListener, for dialect: ClientDialect, on loop: EventLoop,
         _ administration: Administration
     ) throws(SocketError) {
-        listener.onRefusal = { [onOccurrence] error in onOccurrence(.clientNotAccepted(error)) }
+        listener.onRefusal = { [onEvent] error in onEvent(.clientNotAccepted(error)) }
         let path = listener === unixListener ? configuration.unixSocketPath : nil
         let entrance = Entrance(
             dialect: dialect, isReplicaPort: listener === replicaListener,
@@ -247,12 +247,12 @@ package final class RESPServer: ClientPort {
         var configuration = configuration
         configuration.session.dialect = entrance.dialect
         configuration.session.isReplicaPort = entrance.isReplicaPort
-        let isTaken = plane.loop.submit { [configuration, counters, onOccurrence] in
+        let isTaken = plane.loop.submit { [configuration, counters, onEvent] in
             RESPConnection.serve(
                 client, socket, securedBy: entrance.credentials?.makeSession(.accepting), on: plane,
                 configuration,
                 administration: administration, roster: roster,
-                counters: counters, onOccurrence: onOccurrence)
+                counters: counters, onEvent: onEvent)
         }
         if !isTaken { counters.clientLeft() }
     }

@@ -72,7 +72,7 @@ struct Daemon {
                 group.addTask { await daemon.watchRoundTrips() }
                 group.addTask { await daemon.reserveDescriptorsForPeers() }
                 defer { group.cancelAll() }
-                return await daemon.followOrders()
+                return await daemon.followForwardedRequests()
             }
         } catch let problems as ConfigurationProblems {
             StandardStream.error.write("\(problems)\n")
@@ -101,7 +101,7 @@ struct Daemon {
         let (orders, ordered) = AsyncStream.makeStream(of: Order.self)
         self.orders = orders
         self.ordered = ordered
-        let occurrences = OccurrenceLog(log)
+        let reportedEvents = NodeEventLog(log)
         let threadCount = configuration.network.threadCount
         let allowance = ClientAllowance.claim(
             clientCount: configuration.respServerConfiguration?.maximumClientCount ?? 0,
@@ -115,7 +115,7 @@ struct Daemon {
             respConfiguration.maximumClientCount = clientCount
             server = try RESPServer(
                 respConfiguration, users: files.users, credentials: files.clientCredentials
-            ) { occurrences.write($0) }
+            ) { reportedEvents.write($0) }
         } else {
             server = nil
         }
@@ -137,14 +137,14 @@ struct Daemon {
             seed != configuration.node.address
         }
         let options = configuration.memberOptions
-        node = try NodeDriver.running(options) { occurrence in
-            switch occurrence {
+        node = try NodeDriver.running(options) { reported in
+            switch reported {
             case .changed(.replaced(let winner, let previous)) where previous.name.hasSameBytes(as: name):
                 ordered.yield(.end(.replaced(by: winner)))
             case .failed(let failure):
                 ordered.yield(.end(.failed(event: "node.failed", failure)))
             case .ready(memberCount: 1) where !others.isEmpty:
-                occurrences.write(occurrence)
+                reportedEvents.write(reported)
                 log.write(LogEvent(aloneWithSeeds: others))
             case .changed(.died(let member, _)) where member.id.name.hasSameBytes(as: name):
                 log.write(LogEvent(heldDown: member))
@@ -152,9 +152,9 @@ struct Daemon {
                 .crowded,
                 .notAccepted,
                 .traced, .troubled, .unfinished, .lacksCopies, .uncompared, .snapshot:
-                occurrences.write(occurrence)
+                reportedEvents.write(reported)
             }
-            if case .ready(let count) = occurrence, count < options.minimumInitialMemberCount {
+            if case .ready(let count) = reported, count < options.minimumInitialMemberCount {
                 log.write(
                     LogEvent(.info, "node.awaiting_members").with("members", count)
                         .with("required", options.minimumInitialMemberCount))
@@ -275,7 +275,7 @@ struct Daemon {
     }
 
     /// Does what it is told until that is to end.
-    private func followOrders() async -> ExitStatus {
+    private func followForwardedRequests() async -> ExitStatus {
         for await order in orders {
             switch order {
             case .reload: reload()

@@ -4,8 +4,8 @@ import GridSidecar
 
 extension LogEvent {
     /// The line for something at the port for Redis clients.
-    init(_ occurrence: ServerOccurrence) {
-        switch occurrence {
+    init(_ reported: ServerEvent) {
+        switch reported {
         case .crossProtocolRequest(let remoteAddress):
             self = LogEvent(.warn, "resp.http_refused").with("remote", remoteAddress).with(
                 "reason",
@@ -23,8 +23,8 @@ extension LogEvent {
     }
 
     /// What an occurrence at the port for Redis clients has in common with others.
-    static func repeatedKind(of occurrence: ServerOccurrence) -> String {
-        switch occurrence {
+    static func repeatedKind(of reported: ServerEvent) -> String {
+        switch reported {
         case .crossProtocolRequest: "http"
         case .clientNotAccepted: "client not accepted"
         case .backlogOverflow: "backlog overflow"
@@ -32,8 +32,8 @@ extension LogEvent {
     }
 }
 
-extension OccurrenceLog {
-    func write(_ occurrence: ServerOccurrence) {
-        write(LogEvent(occurrence), repeating: LogEvent.repeatedKind(of: occurrence))
+extension NodeEventLog {
+    func write(_ reported: ServerEvent) {
+        write(LogEvent(reported), repeating: LogEvent.repeatedKind(of: reported))
     }
 }

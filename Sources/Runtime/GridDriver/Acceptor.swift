@@ -148,7 +148,7 @@ final class Acceptor: @unchecked Sendable {
         case .accepted(let peer):
             _ = remove(number)
             // A connection that broke just now is as good as never made.
-            guard let connection = try? stranger.stream.handOver() else { return }
+            guard let connection = try? stranger.stream.handoff() else { return }
             onMember?(peer, connection)
         case .refused(let refusal, let reply):
             // The place is taken until the reply has left, for as long as a handshake may take.

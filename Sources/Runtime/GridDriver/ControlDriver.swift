@@ -31,7 +31,7 @@ final class ControlDriver: @unchecked Sendable {
     private let planes: [PlaneDriver]
     private let upkeep: UpkeepDriver
     /// May be called from any thread.
-    let observer: @Sendable (NodeOccurrence) -> Void
+    let observer: @Sendable (NodeEvent) -> Void
     private let published = Locked(NodeOverview())
     private let failed = Locked(SocketError?.none)
     private let refusals = Atomic<UInt64>(0)
@@ -58,7 +58,7 @@ final class ControlDriver: @unchecked Sendable {
 
     init(
         _ runtime: RuntimeConfiguration, on loop: EventLoop, planes: [PlaneDriver], upkeep: UpkeepDriver,
-        observer: @escaping @Sendable (NodeOccurrence) -> Void
+        observer: @escaping @Sendable (NodeEvent) -> Void
     ) {
         self.runtime = runtime
         self.loop = loop
@@ -168,9 +168,9 @@ final class ControlDriver: @unchecked Sendable {
     }
 
     /// From any thread.
-    private func refused(_ occurrence: NodeOccurrence) {
+    private func refused(_ reported: NodeEvent) {
         refusals.wrappingAdd(1, ordering: .relaxed)
-        observer(occurrence)
+        observer(reported)
     }
 
     /// Tells the data planes that something waits in their outboxes, or that it is the turn of their orders; from any thread.
@@ -235,7 +235,7 @@ final class ControlDriver: @unchecked Sendable {
                 loop.withoutHurry {
                     driver.run {
                         $0.leave(
-                            handingOverFor: patience, upTo: limit - farewell, isRestart: isRestart, at: $1,
+                            handingOffFor: patience, upTo: limit - farewell, isRestart: isRestart, at: $1,
                             into: &$2)
                     }
                 }
@@ -273,7 +273,7 @@ final class ControlDriver: @unchecked Sendable {
                 for observer in memberObservers { observer(change) }
             }
         }
-        for handOver in effects.unfinishedHandOvers { observer(.unfinished(handOver)) }
+        for handoff in effects.unfinishedHandoffs { observer(.unfinished(handoff)) }
         for seed in effects.lookUps { lookUp(seed) }
         if let ownership = effects.ownership {
             for plane in planes {

@@ -53,7 +53,7 @@ package final class NodeDriver: Sendable {
     ///
     /// - Throws: ``SocketError`` that names the address.
     package init(
-        _ configuration: RuntimeConfiguration, observer: @escaping @Sendable (NodeOccurrence) -> Void
+        _ configuration: RuntimeConfiguration, observer: @escaping @Sendable (NodeEvent) -> Void
     ) throws(SocketError) {
         var configuration = configuration
         listener = try configuration.carrier.listen(at: configuration.bindAddress)
@@ -166,11 +166,11 @@ package final class NodeDriver: Sendable {
 
     /// Asks the cluster about all keys on whichever loop has its turn; `completion` runs there.
     package func perform(
-        _ survey: ClusterSurvey,
-        _ completion: @escaping @Sendable (Result<SurveyFindings, OperationFailure>) -> Void
+        _ clusterQuery: ClusterQuery,
+        _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
     ) {
         let plane = nextPlane()
-        let isTaken = plane.loop.submit { plane.perform(survey, completion) }
+        let isTaken = plane.loop.submit { plane.perform(clusterQuery, completion) }
         if !isTaken { completion(.failure(.shuttingDown)) }
     }
 
@@ -280,8 +280,8 @@ package final class NodeDriver: Sendable {
         let senderCount = min(planes.count, replica.ownership.addresses.count - 1)
         guard senderCount > 0 else { return .zero }
         let dataPlane = configuration.node.dataPlane
-        let rate = max(1, dataPlane.handOverBytesPerSecond) * senderCount
-        let entryRate = dataPlane.handOverEntriesPerSecond * planes.count
+        let rate = max(1, dataPlane.handoffBytesPerSecond) * senderCount
+        let entryRate = dataPlane.handoffEntriesPerSecond * planes.count
         return .seconds(1 + max(statistics.arenaByteCount / rate, statistics.liveEntryCount / entryRate))
     }
 

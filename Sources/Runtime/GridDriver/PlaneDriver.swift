@@ -23,8 +23,9 @@ package final class PlaneDriver: @unchecked Sendable {
     @safe @exclusivity(unchecked) private var waiting = GenerationalTable<Waiter>()
     private let gate: RequestGate
     private var gateTimer: LoopTimer?
-    private var waitingForSurveys:
-        [SurveyID: (writes: Bool, completion: (Result<SurveyFindings, OperationFailure>) -> Void)] = [:]
+    private var waitingForQueries:
+        [ClusterQueryID: (writes: Bool, completion: (Result<ClusterQueryResults, OperationFailure>) -> Void)] =
+            [:]
 
     /// Who waits for an answer.
     private struct Waiter: @unchecked Sendable {
@@ -74,8 +75,8 @@ package final class PlaneDriver: @unchecked Sendable {
             }
             for request in effects.traced { onTraced(request) }
             if !effects.messages.isEmpty { channels.pass(effects.messages) }
-            for completed in effects.surveyed {
-                waitingForSurveys.removeValue(forKey: completed.survey)?.completion(completed.result)
+            for completed in effects.completedQueries {
+                waitingForQueries.removeValue(forKey: completed.clusterQuery)?.completion(completed.result)
             }
         }
     }
@@ -180,12 +181,15 @@ package final class PlaneDriver: @unchecked Sendable {
 
     /// Asks the cluster about all keys, and calls `completion` on this thread.
     package func perform(
-        _ survey: ClusterSurvey, _ completion: @escaping (Result<SurveyFindings, OperationFailure>) -> Void
+        _ clusterQuery: ClusterQuery,
+        _ completion: @escaping (Result<ClusterQueryResults, OperationFailure>) -> Void
     ) {
         guard let driver else { return completion(.failure(.shuttingDown)) }
         driver.run { plane, now, effects in
             // Before the effects are performed, which may bring the answer already.
-            waitingForSurveys[plane.begin(survey, at: now, into: &effects)] = (survey.isUpdate, completion)
+            waitingForQueries[plane.begin(clusterQuery, at: now, into: &effects)] = (
+                clusterQuery.isUpdate, completion
+            )
         }
     }
 
@@ -230,9 +234,9 @@ package final class PlaneDriver: @unchecked Sendable {
         gate.close()
         gateTimer?.onFire = nil
         gateTimer.take()?.close()
-        let unansweredSurveys = waitingForSurveys
-        waitingForSurveys.removeAll()
-        for (writes, completion) in unansweredSurveys.values {
+        let unansweredQueries = waitingForQueries
+        waitingForQueries.removeAll()
+        for (writes, completion) in unansweredQueries.values {
             completion(.failure(.interrupted(writes: writes)))
         }
     }

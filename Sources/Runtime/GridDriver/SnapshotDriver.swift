@@ -39,11 +39,11 @@ struct SnapshotDriver: SnapshotHost {
         }
     }
 
-    func findings(of survey: ClusterSurvey) async -> SurveyFindings? {
+    func findings(of clusterQuery: ClusterQuery) async -> ClusterQueryResults? {
         await withCheckedContinuation { continuation in
             // A failed survey is repeated by whoever asks.
             let isTaken = plane.loop.submit {
-                plane.perform(survey) { continuation.resume(returning: try? $0.get()) }
+                plane.perform(clusterQuery) { continuation.resume(returning: try? $0.get()) }
             }
             if !isTaken { continuation.resume(returning: nil) }
         }

@@ -169,13 +169,13 @@ final class QUICStream: PeerStream, LoopStream {
         }
     }
 
-    func handOver() throws(SocketError) -> any HandedOverStream {
+    func handoff() throws(SocketError) -> any HandedOverStream {
         // What a session said that has ended since is nobody's business any more.
         guard case .open = phase, session.state == .established, let socket else { throw .closed }
-        let handedOver = HandedOverQUICStream(
+        let handedOff = HandedOverQUICStream(
             socket: socket, session: session, remoteAddress: remoteAddress, place: place)
         _ = release()
-        return handedOver
+        return handedOff
     }
 
     func loopStops() {

@@ -39,7 +39,7 @@ package protocol PeerStream: AnyObject {
     /// Gives the connection up, so that another loop can take it; no callback follows.
     ///
     /// - Throws: ``SocketError``, and the connection remains as it is.
-    func handOver() throws(SocketError) -> any HandedOverStream
+    func handoff() throws(SocketError) -> any HandedOverStream
 }
 
 /// A connection that belongs to no loop at the moment.

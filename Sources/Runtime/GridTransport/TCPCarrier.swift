@@ -85,5 +85,5 @@ extension TCPStream: PeerStream {
         preconditionFailure("a datagram of \(bytes.count) bytes over TCP, which has offered none")
     }
 
-    package func handOver() throws(SocketError) -> any HandedOverStream { try detach() }
+    package func handoff() throws(SocketError) -> any HandedOverStream { try detach() }
 }

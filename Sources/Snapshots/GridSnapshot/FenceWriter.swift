@@ -32,7 +32,7 @@ struct FenceWriter {
             await host.sleep(for: SnapshotBoard.tick)
             let current = (host.replica.store.flushFences, host.replica.tags.fences.revision)
             guard written.map({ $0 != current }) ?? true, !board.current.isForeign,
-                SlotCustody(of: host.replica)?.position == 0
+                SlotSyncStatus(of: host.replica)?.position == 0
             else { continue }
             do {
                 try await write()
@@ -47,7 +47,7 @@ struct FenceWriter {
     }
 
     private mutating func write() async throws(SnapshotError) {
-        let (parent, replica, id) = (board.descent.parent, host.replica, board.nextID)
+        let (parent, replica, id) = (board.snapshotOrigin.parent, host.replica, board.nextID)
         let since = parent.map { $0.time - Self.overlap } ?? WallTime(milliseconds: 0)
         var hash = StableHash(of: [replica.node])
         hash.combine(parent?.rawValue ?? 0)

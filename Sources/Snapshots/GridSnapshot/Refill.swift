@@ -29,9 +29,9 @@ struct Refill {
     /// Refills whenever that is due, and ends the base when its time is over; returns when the member stops serving.
     mutating func carryOut() async {
         while board.isServing {
-            if let base = board.descent.base {
+            if let base = board.snapshotOrigin.base {
                 if base.endsAt <= host.now.wall || host.replica.snapshots.survivor != nil {
-                    board.descent.drop(base)
+                    board.snapshotOrigin.drop(base)
                 } else if base.needsRefill, isDue(from: base) {
                     await refill(from: base)
                 }
@@ -41,31 +41,31 @@ struct Refill {
     }
 
     private mutating func isDue(from base: BaseSnapshot) -> Bool {
-        guard let custody = SlotCustody(of: host.replica) else { return false }
+        guard let syncStatus = SlotSyncStatus(of: host.replica) else { return false }
         let now = host.now.instant
-        if placement?.fingerprint != custody.fingerprint { placement = (custody.fingerprint, now) }
-        return board.descent.standing(under: custody).refillStep == .none
-            && (custody.hosts.count >= base.memberCount
+        if placement?.fingerprint != syncStatus.fingerprint { placement = (syncStatus.fingerprint, now) }
+        return board.snapshotOrigin.standing(under: syncStatus).refillStep == .none
+            && (syncStatus.hosts.count >= base.memberCount
                 || now.elapsed(since: placement?.since ?? now) >= Self.steadyTime)
     }
 
     private func refill(from base: BaseSnapshot) async {
         guard let round = await board.poll() else { return }
         guard round.outsiders.isEmpty, !round.answered.contains(where: { Self.lacks(base, $0) }) else {
-            return board.descent.drop(base)
+            return board.snapshotOrigin.drop(base)
         }
-        guard round.isUnanimous({ $0.phase == .serving && $0.isSettled }) else { return }
+        guard round.isUnanimous({ $0.phase == .serving && $0.isSynced }) else { return }
         do throws(SnapshotError) {
-            let isDone = try await refill(from: base, under: round.custody)
-            if isDone, round.custody.hosts.count >= base.memberCount { board.descent.drop(base) }
+            let isDone = try await refill(from: base, under: round.syncStatus)
+            if isDone, round.syncStatus.hosts.count >= base.memberCount { board.snapshotOrigin.drop(base) }
         } catch {
             if board.isServing { board.fail(error) }
-            board.descent.drop(base)
+            board.snapshotOrigin.drop(base)
         }
     }
 
     /// Returns `false` when the members have changed meanwhile.
-    private func refill(from base: BaseSnapshot, under custody: SlotCustody)
+    private func refill(from base: BaseSnapshot, under syncStatus: SlotSyncStatus)
         async throws(SnapshotError) -> Bool
     {
         let (shelf, store) = (shelf, host.replica.store)
@@ -75,7 +75,7 @@ struct Refill {
         _ = await host.work {
             // The owners have these entries by now, and the cleanup after a handoff would free their memory too late.
             store.removeAll(
-                in: SlotSet.all.subtracting(custody.ownedSlots),
+                in: SlotSet.all.subtracting(syncStatus.ownedSlots),
                 stampedBefore: snapshot.manifest.endTime + .milliseconds(1))
             // An evicted entry of the snapshot has replaced nothing, so it is no reason to refuse a later handoff.
             for slot in SlotSet.all.sorted where store.evictedStamp(in: slot) <= snapshot.manifest.end.packed
@@ -84,35 +84,37 @@ struct Refill {
             }
         }
         let restore = Restore(of: snapshot, on: shelf, board)
-        let primarySlots = custody.primarySlots
+        let primarySlots = syncStatus.primarySlots
         for (step, slots) in [
             (SnapshotStanding.RefillStep.begun, primarySlots),
-            (.filledPrimaries, custody.ownedSlots.subtracting(primarySlots)),
+            (.filledPrimaries, syncStatus.ownedSlots.subtracting(primarySlots)),
         ] {
             try await board.publishChanges(since: base)
-            guard try await reach(step, under: custody, base) else { return false }
+            guard try await reach(step, under: syncStatus, base) else { return false }
             let changed = try await ChangeRecords(shelf: shelf, base: base.id).read(
-                of: custody.hosts, after: base.id
+                of: syncStatus.hosts, after: base.id
             ) {
                 read throws(SnapshotError) in try await board.insist(throughOutages: true, read)
             }
             guard let changed else { throw Self.failure(of: base, "a member has crashed") }
-            try await restore.refill(slots, except: changed, under: custody)
+            try await restore.refill(slots, except: changed, under: syncStatus)
         }
-        guard try await reach(.filledReplicas, under: custody, base) else { return false }
+        guard try await reach(.filledReplicas, under: syncStatus, base) else { return false }
         restore.finish()
         return true
     }
 
     /// Tells the others of a step and waits until all have taken it; returns `false` when the members have changed.
     private func reach(
-        _ step: SnapshotStanding.RefillStep, under custody: SlotCustody, _ base: BaseSnapshot
+        _ step: SnapshotStanding.RefillStep, under syncStatus: SlotSyncStatus, _ base: BaseSnapshot
     ) async throws(SnapshotError) -> Bool {
-        guard custody.isCurrent else { return restart(under: custody) }
-        board.descent.note(step, under: custody)
+        guard syncStatus.isCurrent else { return restart(under: syncStatus) }
+        board.snapshotOrigin.note(step, under: syncStatus)
         var heardAt = host.now.instant
         while board.isServing, host.now.wall < base.endsAt {
-            guard let round = await board.poll(), custody.isCurrent else { return restart(under: custody) }
+            guard let round = await board.poll(), syncStatus.isCurrent else {
+                return restart(under: syncStatus)
+            }
             if round.isUnanimous({ $0.standing?.refillStep ?? .none >= step }) { return true }
             guard !round.answered.contains(where: { Self.lacks(base, $0) }) else { break }
             if round.isUnanimous({ _ in true }) { heardAt = host.now.instant }
@@ -123,8 +125,8 @@ struct Refill {
         throw Self.failure(of: base, "a member is silent or has given up")
     }
 
-    private func restart(under custody: SlotCustody) -> Bool {
-        board.descent.note(.none, under: custody)
+    private func restart(under syncStatus: SlotSyncStatus) -> Bool {
+        board.snapshotOrigin.note(.none, under: syncStatus)
         return false
     }
 

@@ -57,7 +57,7 @@ final class Restore: Sendable {
         let (wanted, replica) = (SharedSlots(slots), host.replica)
         do {
             try await read(slots, isRefill: false) {
-                wanted.keep(SlotCustody(of: replica)?.ownedSlots ?? SlotSet())
+                wanted.keep(SlotSyncStatus(of: replica)?.ownedSlots ?? SlotSet())
             } merge: { [self, store = replica.store] key, slot, metadata, stored, wall in
                 do throws(StoreError) {
                     let outcome = try store.merge(
@@ -78,14 +78,14 @@ final class Restore: Sendable {
     }
 
     /// Reads the keys that have not changed into a member that serves, for as long as the placement lasts.
-    func refill(_ slots: SlotSet, except changed: KeyFilter, under custody: SlotCustody)
+    func refill(_ slots: SlotSet, except changed: KeyFilter, under syncStatus: SlotSyncStatus)
         async throws(SnapshotError)
     {
         let replica = host.replica
         try await read(slots, isRefill: true) {
-            custody.isCurrent ? slots : SlotSet()
+            syncStatus.isCurrent ? slots : SlotSet()
         } merge: { key, slot, metadata, stored, wall in
-            custody.isCurrent && !changed.mayContain(key)
+            syncStatus.isCurrent && !changed.mayContain(key)
                 && replica.refill(key: key, in: slot, metadata: metadata, stored: stored, at: wall)
         }
     }

@@ -20,7 +20,7 @@ struct SaveCoordinator: Sendable {
     private let deadline: Instant?
 
     private var host: any SnapshotHost { board.host }
-    private var hosts: [NodeID] { round.custody.hosts }
+    private var hosts: [NodeID] { round.syncStatus.hosts }
     /// Of a save that is not final.
     private var isBase: Bool { deadline != nil }
 
@@ -45,7 +45,7 @@ struct SaveCoordinator: Sendable {
         // A final save may have begun meanwhile; with a later ID, this one would take its parts for leftovers.
         guard board.current.phase.mayWriteShare else { throw .stopped }
         do {
-            let request = SnapshotRequest.write(id, placement: round.custody.fingerprint, isBase: isBase)
+            let request = SnapshotRequest.write(id, placement: round.syncStatus.fingerprint, isBase: isBase)
             guard let writtenByteCount = try await awaitShares(id, asking: request) else { return nil }
             return try await complete(id, isFinal: false, writtenByteCount: writtenByteCount)
         } catch {
@@ -157,7 +157,7 @@ struct SaveCoordinator: Sendable {
         while !board.current.isStopped, let round = await board.poll(request) {
             var absentee: NodeID?
             for (position, member) in hosts.enumerated() where written[position] == nil {
-                let index = round.custody.hosts.firstIndex(of: member)
+                let index = round.syncStatus.hosts.firstIndex(of: member)
                 let report = index.flatMap { round.reports[$0] }
                 if let report, request != .nothing {
                     guard report.phase.mayWriteShare || report.share?.id == id else {

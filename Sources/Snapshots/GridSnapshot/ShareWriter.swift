@@ -14,7 +14,7 @@ final class ShareWriter: Sendable {
     private static let clockMargin = Duration.seconds(1)
 
     private let id: SnapshotID
-    private let custody: SlotCustody
+    private let syncStatus: SlotSyncStatus
     /// After which a final share is given up; any other ends when the placement changes.
     private let deadline: Instant?
     private let isPaced: Bool
@@ -25,13 +25,16 @@ final class ShareWriter: Sendable {
     private var host: any SnapshotHost { board.host }
 
     init(
-        _ id: SnapshotID, under custody: SlotCustody, finalUntil deadline: Instant?, on shelf: SnapshotShelf,
+        _ id: SnapshotID, under syncStatus: SlotSyncStatus, finalUntil deadline: Instant?,
+        on shelf: SnapshotShelf,
         _ board: SnapshotBoard
     ) {
         self.id = id
-        self.custody = custody
+        self.syncStatus = syncStatus
         self.deadline = deadline
-        isPaced = deadline == nil && board.descent.base?.id != id && board.configuration.bytesPerSecond < .max
+        isPaced =
+            deadline == nil && board.snapshotOrigin.base?.id != id
+            && board.configuration.bytesPerSecond < .max
         self.shelf = shelf
         self.board = board
     }
@@ -44,22 +47,22 @@ final class ShareWriter: Sendable {
             return true
         }
         guard isNew else { return }
-        guard let shelf = board.shelf, let custody = SlotCustody(of: board.host.replica),
-            custody.fingerprint == placement
+        guard let shelf = board.shelf, let syncStatus = SlotSyncStatus(of: board.host.replica),
+            syncStatus.fingerprint == placement
         else {
             let problem = board.shelf == nil ? "it has no snapshot URL" : "a member has joined or left"
             return board.update { $0.share = SnapshotReport.Share(id: id, stage: .failed, problem: problem) }
         }
         if isBase {
-            board.descent.adopt(nil)
-            board.descent.adopt(
+            board.snapshotOrigin.adopt(nil)
+            board.snapshotOrigin.adopt(
                 BaseSnapshot(
-                    id: id, memberCount: custody.hosts.count,
+                    id: id, memberCount: syncStatus.hosts.count,
                     since: HybridTimestamp(wall: id.time - clockMargin, counter: 0),
                     endsAt: id.time + BaseSnapshot.lifetime, isSaved: false, needsRefill: false))
         }
         board.host.spawn {
-            await ShareWriter(id, under: custody, finalUntil: nil, on: shelf, board).carryOut()
+            await ShareWriter(id, under: syncStatus, finalUntil: nil, on: shelf, board).carryOut()
         }
     }
 
@@ -70,7 +73,7 @@ final class ShareWriter: Sendable {
                 try shelf.latest { $0 == board.cluster }?.groups ?? []
             }
             try await host.forEach(
-                GroupWriter.groups(of: custody.primarySlots), width: isPaced ? 1 : host.workerCount
+                GroupWriter.groups(of: syncStatus.primarySlots), width: isPaced ? 1 : host.workerCount
             ) {
                 [self] (range) throws(SnapshotError) in
                 let group = try await write(
@@ -78,12 +81,14 @@ final class ShareWriter: Sendable {
                 groups.withLock { $0.append((range.number, group)) }
             }
             // Without this record the snapshot inherits nothing.
-            if let base = board.descent.base, base.id != id { try? await board.publishChanges(since: base) }
+            if let base = board.snapshotOrigin.base, base.id != id {
+                try? await board.publishChanges(since: base)
+            }
             var share = SnapshotManifest(id: id, clusterName: board.cluster)
             share.groups = groups.withLock { $0 }.sorted { $0.number < $1.number }.map(\.group)
             share.end = host.replica.clock.stamp(at: host.now.wall)
-            try await step { [share, shelf, custody] (_) throws(SnapshotError) in
-                try shelf.write(share: share, of: custody.position)
+            try await step { [share, shelf, syncStatus] (_) throws(SnapshotError) in
+                try shelf.write(share: share, of: syncStatus.position)
             }
             change { $0.stage = .written }
         } catch {
@@ -96,7 +101,7 @@ final class ShareWriter: Sendable {
         async throws(SnapshotError) -> SnapshotManifest.Group
     {
         var writer = GroupWriter(
-            of: slots, in: host.replica.store, namePrefix: "\(id)-\(custody.position)-\(number)")
+            of: slots, in: host.replica.store, namePrefix: "\(id)-\(syncStatus.position)-\(number)")
         if let former, try await step({ [writer] in writer.holdsTheSame(as: former, at: $0) }),
             try await isSound(former)
         {
@@ -159,7 +164,7 @@ final class ShareWriter: Sendable {
         }
         guard state.phase.mayWriteShare else { throw .stopped }
         // A slot that has gone to another member may have been removed here.
-        guard SlotCustody(of: host.replica)?.fingerprint == custody.fingerprint else {
+        guard SlotSyncStatus(of: host.replica)?.fingerprint == syncStatus.fingerprint else {
             throw SnapshotError(.refused, "a member has joined or left during the save")
         }
     }

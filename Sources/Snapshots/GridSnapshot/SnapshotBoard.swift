@@ -47,7 +47,7 @@ final class SnapshotBoard: Sendable {
 
     /// What the hosts have answered to one question.
     struct Round: Sendable {
-        let custody: SlotCustody
+        let syncStatus: SlotSyncStatus
         /// In the order of the hosts; `nil` for one that has not answered, or takes no part.
         let reports: [SnapshotReport?]
         /// The hosts that take no part in snapshots.
@@ -66,7 +66,7 @@ final class SnapshotBoard: Sendable {
 
         /// Whether all hosts see the same placement, and their reports are like this.
         func isUnanimous(_ isSo: (SnapshotReport) -> Bool) -> Bool {
-            let placement = custody.fingerprint
+            let placement = syncStatus.fingerprint
             return reports.allSatisfy { $0.map { $0.placement == placement && isSo($0) } ?? false }
         }
     }
@@ -82,14 +82,14 @@ final class SnapshotBoard: Sendable {
 
     let host: any SnapshotHost
     let configuration: SnapshotConfiguration
-    let descent: Descent
+    let snapshotOrigin: SnapshotOrigin
 
     private let state = Locked(State())
 
     init(on host: any SnapshotHost, _ configuration: SnapshotConfiguration) {
         self.host = host
         self.configuration = configuration
-        descent = Descent(of: host.replica)
+        snapshotOrigin = SnapshotOrigin(of: host.replica)
     }
 
     var current: State { state.withLock { $0 } }
@@ -113,17 +113,17 @@ final class SnapshotBoard: Sendable {
         let replica = host.replica
         return update { state in
             var report = SnapshotReport(phase: state.phase)
-            let custody = SlotCustody(of: replica)
-            if let custody, replica.isSteady {
-                (report.placement, report.isDelivered) = (custody.fingerprint, custody.isDelivered)
+            let syncStatus = SlotSyncStatus(of: replica)
+            if let syncStatus, replica.isSteady {
+                (report.placement, report.isDelivered) = (syncStatus.fingerprint, syncStatus.isDelivered)
             }
             if state.phase == .restored, report.placement != state.restoredUnder { report.phase = .restoring }
-            report.isSettled = replica.slots.settledCount >= replica.slots.ownedCount
+            report.isSynced = replica.slots.syncedCount >= replica.slots.ownedCount
             report.proposal = state.proposal ?? nextID(in: state)
             (report.hasChosen, report.choice) = (state.hasChosen, state.choice)
             (report.latestID, report.share) = (state.statistics.latestID, state.share)
             report.provenance = replica.snapshots.survivor == nil ? replica.snapshots.provenance : nil
-            var standing = descent.standing(under: custody)
+            var standing = snapshotOrigin.standing(under: syncStatus)
             standing.intent = state.intents.max() ?? .none
             standing.limitInBytes = replica.store.memoryLimitInBytes
             report.standing = standing
@@ -135,7 +135,7 @@ final class SnapshotBoard: Sendable {
     func poll(_ request: SnapshotRequest = .nothing) async -> Round? {
         var round = await ask(request)
         // What a member understands may be known only from a connection to it.
-        if round?.outsiders.isEmpty == false, await host.findings(of: .custody) != nil {
+        if round?.outsiders.isEmpty == false, await host.findings(of: .syncStatus) != nil {
             round = await ask(request)
         }
         return round
@@ -156,7 +156,7 @@ final class SnapshotBoard: Sendable {
         guard let shelf else { return }
         try await insist(until: host.now.instant + Self.recordPatience) { [self] () throws(SnapshotError) in
             let time = isFinal ? nil : nextID
-            guard let (changed, hosts) = descent.changes(since: base) else {
+            guard let (changed, hosts) = snapshotOrigin.changes(since: base) else {
                 throw SnapshotError(
                     .refused, "the changes since snapshot \(base.id) are not recorded any more")
             }
@@ -217,12 +217,13 @@ final class SnapshotBoard: Sendable {
     }
 
     private func ask(_ request: SnapshotRequest) async -> Round? {
-        guard let custody = SlotCustody(of: host.replica),
+        guard let syncStatus = SlotSyncStatus(of: host.replica),
             let replies = await host.findings(of: .snapshots(request.bytes))?.snapshotReplies
         else { return nil }
-        let answers = custody.hosts.map { member in replies.first { $0.node == member }?.bytes }
+        let answers = syncStatus.hosts.map { member in replies.first { $0.node == member }?.bytes }
         let reports = answers.map { $0.flatMap(SnapshotReport.init) }
-        let outsiders = custody.hosts.indices.filter { answers[$0] != nil && reports[$0] == nil }
-        return Round(custody: custody, reports: reports, outsiders: outsiders.map { custody.hosts[$0] })
+        let outsiders = syncStatus.hosts.indices.filter { answers[$0] != nil && reports[$0] == nil }
+        return Round(
+            syncStatus: syncStatus, reports: reports, outsiders: outsiders.map { syncStatus.hosts[$0] })
     }
 }

@@ -22,7 +22,7 @@ package protocol SnapshotHost: Sendable {
     func work<Output: Sendable>(_ body: @escaping @Sendable () -> Output) async -> Output?
 
     /// `nil` when it has failed.
-    func findings(of survey: ClusterSurvey) async -> SurveyFindings?
+    func findings(of clusterQuery: ClusterQuery) async -> ClusterQueryResults?
 
     /// Replaces the seeds that were discovered; the node begins to look for its cluster at the first call.
     func use(seeds: [NodeAddress])

@@ -43,9 +43,9 @@ struct SnapshotReport: Hashable, Sendable {
     static let maximumProblemByteCount = 2_048
 
     var phase: Phase
-    /// The fingerprint of its ``GridNode/SlotCustody``; zero while that is about to change.
+    /// The fingerprint of its ``GridNode/SlotSyncStatus``; zero while that is about to change.
     var placement: UInt64 = 0
-    var isSettled = false
+    var isSynced = false
     var isDelivered = false
     /// Whether it has looked for a snapshot to restore, and which one it has found.
     var hasChosen = false
@@ -53,7 +53,7 @@ struct SnapshotReport: Hashable, Sendable {
     /// What it would name the next snapshot; fixed once it has resigned.
     var proposal = SnapshotID(rawValue: 0)
     var latestID: SnapshotID?
-    var provenance: SnapshotDesk.Provenance?
+    var provenance: SnapshotHooks.Provenance?
     var share: Share?
     /// `nil` for a member of release 0.2.0.
     var standing: SnapshotStanding?
@@ -64,7 +64,7 @@ struct SnapshotReport: Hashable, Sendable {
     var bytes: [UInt8] {
         var writer = WireWriter()
         writer.write(phase.rawValue)
-        writer.write(UInt8((isSettled ? 1 : 0) | (isDelivered ? 2 : 0) | (hasChosen ? 4 : 0)))
+        writer.write(UInt8((isSynced ? 1 : 0) | (isDelivered ? 2 : 0) | (hasChosen ? 4 : 0)))
         writer.write(choice?.rawValue ?? 0)
         writer.write(placement, proposal.rawValue)
         writer.write(provenance?.end.milliseconds ?? 0, provenance?.firstEpoch ?? 0)
@@ -88,13 +88,14 @@ extension SnapshotReport {
             guard let phase = Phase(rawValue: try reader.readUInt8()) else { return nil }
             self.init(phase: phase)
             let flags = try reader.readUInt8()
-            (isSettled, isDelivered, hasChosen) = (flags & 1 != 0, flags & 2 != 0, flags & 4 != 0)
+            (isSynced, isDelivered, hasChosen) = (flags & 1 != 0, flags & 2 != 0, flags & 4 != 0)
             let chosen = try reader.readUInt64()
             if chosen > 0 { choice = SnapshotID(rawValue: chosen) }
             (placement, proposal) = (try reader.readUInt64(), SnapshotID(rawValue: try reader.readUInt64()))
             let (end, firstEpoch) = (try reader.readUInt64(), try reader.readUInt64())
             if end > 0 {
-                provenance = SnapshotDesk.Provenance(end: WallTime(milliseconds: end), firstEpoch: firstEpoch)
+                provenance = SnapshotHooks.Provenance(
+                    end: WallTime(milliseconds: end), firstEpoch: firstEpoch)
             }
             let (latest, shared) = (try reader.readUInt64(), try reader.readUInt64())
             if latest > 0 { latestID = SnapshotID(rawValue: latest) }

@@ -111,7 +111,7 @@ package final class SnapshotService: Sendable {
         if let shelf = board.shelf, let since = current.closingSince, current.phase == .closing,
             !current.isForeign
         {
-            ending = await Closing(since: since, on: shelf, board).carryOut()
+            ending = await ShutdownSave(since: since, on: shelf, board).carryOut()
         } else {
             board.update { if $0.phase == .closing { $0.phase = .leaving } }
         }
@@ -122,7 +122,7 @@ package final class SnapshotService: Sendable {
 
     /// The member has left, and decides no change any more.
     package func noteDeparture() async {
-        guard let base = board.descent.base else { return }
+        guard let base = board.snapshotOrigin.base else { return }
         host.replica.resign()
         do { try await board.publishChanges(since: base, isFinal: true) } catch { board.fail(error) }
     }
@@ -135,8 +135,8 @@ package final class SnapshotService: Sendable {
     // MARK: Tasks
 
     private func serve() async {
-        var opening = Opening(board)
-        await opening.carryOut()
+        var startupRestore = StartupRestore(board)
+        await startupRestore.carryOut()
         guard board.current.phase >= .serving else { return }
         let hasRestored = board.current.statistics.restoredID != nil
         if let shelf = board.shelf {
@@ -162,9 +162,9 @@ package final class SnapshotService: Sendable {
     /// The member that completes the cluster is not ready before all have the rest of the snapshot.
     private func awaitRefill() async {
         let end = host.now.instant + Self.refillPatience
-        while board.isServing, let base = board.descent.base, base.needsRefill,
-            let custody = SlotCustody(of: host.replica), custody.hosts.count >= base.memberCount,
-            host.now.instant < end || board.descent.standing(under: custody).refillStep > .none
+        while board.isServing, let base = board.snapshotOrigin.base, base.needsRefill,
+            let syncStatus = SlotSyncStatus(of: host.replica), syncStatus.hosts.count >= base.memberCount,
+            host.now.instant < end || board.snapshotOrigin.standing(under: syncStatus).refillStep > .none
         {
             await host.sleep(for: SnapshotBoard.pollInterval)
         }
@@ -173,16 +173,16 @@ package final class SnapshotService: Sendable {
     /// The first member of a new cluster removes what killed saves have left, and tells which snapshots are held.
     private func tidyUp() async {
         guard let shelf = board.shelf, board.current.statistics.problem == nil,
-            SlotCustody(of: host.replica)?.position == 0
+            SlotSyncStatus(of: host.replica)?.position == 0
         else { return }
         let bound = SnapshotID(rawValue: host.replica.node.epoch << 16)
         // The next save does the same, and reports a failure.
         let held = try? await host.attempt { [board, presence] () throws(SnapshotError) in
             let retention = try Retention(of: board.cluster, on: shelf)
             if try !presence.seesStrangers() {
-                try? retention.sweep(upTo: bound, sparing: board.descent.base?.id)
+                try? retention.sweep(upTo: bound, sparing: board.snapshotOrigin.base?.id)
             }
-            return retention.held(besides: board.descent.parent).filter { $0 < bound }
+            return retention.held(besides: board.snapshotOrigin.parent).filter { $0 < bound }
         }
         await board.note(held: held ?? [])
     }
@@ -196,11 +196,11 @@ package final class SnapshotService: Sendable {
             await host.sleep(for: SnapshotBoard.tick)
             if !isDiscardTold, let survivor = host.replica.snapshots.survivor {
                 isDiscardTold = true
-                board.descent.descend(from: nil, mayLack: false, among: [])
+                board.snapshotOrigin.descend(from: nil, mayLack: false, among: [])
                 host.report(.discarded(survivor: survivor))
             }
             guard let interval = configuration.interval, board.shelf != nil,
-                SlotCustody(of: host.replica)?.position == 0,
+                SlotSyncStatus(of: host.replica)?.position == 0,
                 max(dueAt, (board.current.statistics.latestID?.time).map { $0 + interval } ?? dueAt)
                     <= host.now.wall
             else { continue }
@@ -220,8 +220,8 @@ package final class SnapshotService: Sendable {
             return report.bytes
         case .note(let id, let keepsBase):
             board.note(latest: id)
-            board.descent.note(
-                saved: id, keepsBase: keepsBase, among: SlotCustody(of: host.replica)?.hosts ?? [])
+            board.snapshotOrigin.note(
+                saved: id, keepsBase: keepsBase, among: SlotSyncStatus(of: host.replica)?.hosts ?? [])
             let wall = host.now.wall
             board.update { state in
                 state.statistics.savedCount += 1

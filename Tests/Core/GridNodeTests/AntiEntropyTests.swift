@@ -185,7 +185,7 @@ struct AntiEntropyTests {
 
     @Test("An owner that is not settled yet says that it cannot tell, and nothing is repaired")
     func unsettled() {
-        let cluster = PlaneCluster(2, isSettled: false)
+        let cluster = PlaneCluster(2, isSynced: false)
         cluster.plant("v", bytes("key"), at: 0, age: .seconds(60))
         cluster.settle(0)
 

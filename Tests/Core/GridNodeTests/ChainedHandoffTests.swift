@@ -6,12 +6,12 @@ import Testing
 
 @Suite("A handoff from a node that is still receiving the slot")
 struct ChainedHandoffTests {
-    private let cluster = PlaneCluster(2) { $0.handOverBytesPerSecond = 1 << 20 }
+    private let cluster = PlaneCluster(2) { $0.handoffBytesPerSecond = 1 << 20 }
     private let slot = KeySlot(of: bytes("{t}").span)
     /// Its handoff takes seconds, and the news that other slots are complete waits behind it.
     private let largeSlot = KeySlot(of: bytes("{large}").span)
 
-    private var syncedAtNewOwner: [KeySlot] { cluster.replicas[1].slots.settled(among: .all).sorted }
+    private var syncedAtNewOwner: [KeySlot] { cluster.replicas[1].slots.synced(among: .all).sorted }
 
     init() {
         let value = String(repeating: "x", count: 64 << 10)
@@ -60,7 +60,7 @@ struct ChainedHandoffTests {
 
     private func beginHandoff(of slot: KeySlot) throws {
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
-        _ = outbox.enqueue(SlotSet([slot]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([slot]), for: .handoff)
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         cluster.wire.advance(by: .milliseconds(100))
     }

@@ -68,7 +68,7 @@ struct HandoffTests {
     @Test("Slots are settled only when nobody has handed anything over for ten seconds")
     func quiet() {
         var handoff = joined()
-        replica.slots.expectHandOver(at: moment(after: 4).instant)
+        replica.slots.expectHandoff(at: moment(after: 4).instant)
         handoff.settle(despite: [], keepsStrays: false, at: moment(after: 5))
 
         let early = handoff.ownersToHear(in: founder(), at: moment(after: 10).instant)
@@ -80,7 +80,7 @@ struct HandoffTests {
 
         handoff.checkInvariants()
         #expect(owners == [identity(1).node, identity(2).node])
-        #expect(replica.slots.settledCount == replica.slots.ownedCount)
+        #expect(replica.slots.syncedCount == replica.slots.ownedCount)
         #expect(!handoff.isSettling)
     }
 
@@ -94,7 +94,7 @@ struct HandoffTests {
         }
 
         #expect(waits == [true, true, false])
-        #expect(replica.slots.settledCount == replica.ownership.slots(sharedWith: 2).count)
+        #expect(replica.slots.syncedCount == replica.ownership.slots(sharedWith: 2).count)
         #expect(handoff.nextDeadline == moment(after: 129).instant)
     }
 
@@ -109,7 +109,7 @@ struct HandoffTests {
             guard handoff.ownersToHear(in: founder(), at: moment(after: now).instant) != nil else { continue }
             let silent = now < second ? [identity(1).node] : []
             handoff.settle(despite: silent, keepsStrays: true, at: moment(after: now))
-            if replica.slots.settledCount == replica.slots.ownedCount { syncedAt = now }
+            if replica.slots.syncedCount == replica.slots.ownedCount { syncedAt = now }
         }
 
         // After a minute the node looks only once a minute.
@@ -130,7 +130,7 @@ struct HandoffTests {
                 continue
             }
             handoff.settle(despite: [], keepsStrays: true, at: moment(after: now))
-            if replica.slots.settledCount == replica.slots.ownedCount { syncedAt = now }
+            if replica.slots.syncedCount == replica.slots.ownedCount { syncedAt = now }
             guard !handoff.membersToAsk(called: called, at: moment(after: now).instant).isEmpty, now > 100
             else { continue }
             handoff.noteDelivery(
@@ -153,7 +153,7 @@ struct HandoffTests {
             gained, placedAs: next.table.fingerprint &+ placementOffset, at: start.instant)
         handoff.publish(next, hasLeft: false, at: moment(after: delay), into: &effects)
 
-        #expect(replica.slots.settled(among: gained) == (isSynced ? gained : SlotSet()))
+        #expect(replica.slots.synced(among: gained) == (isSynced ? gained : SlotSet()))
     }
 
     @Test("A slot goes on syncing while its former owner is silent, although that owns it no longer")
@@ -169,8 +169,8 @@ struct HandoffTests {
         handoff.settle(despite: [identity(1).node], keepsStrays: true, at: moment(after: 10))
 
         #expect(asked == [identity(1).node, identity(2).node])
-        #expect(replica.slots.settledCount > 0)
-        #expect(replica.slots.settledCount < replica.slots.ownedCount)
+        #expect(replica.slots.syncedCount > 0)
+        #expect(replica.slots.syncedCount < replica.slots.ownedCount)
     }
 }
 

@@ -108,7 +108,7 @@ struct DataPlaneReadTests {
 
     @Test("While owners are not settled, the key is found at whoever held it before")
     func unsettled() {
-        let cluster = PlaneCluster(isSettled: false)
+        let cluster = PlaneCluster(isSynced: false)
         let key = cluster.key(ownedBy: [0, 1])
         cluster.plant("old", key, at: 2)
 
@@ -120,7 +120,7 @@ struct DataPlaneReadTests {
 
     @Test("While owners are not settled, a former owner finds the key in its own memory")
     func unsettledLeftover() {
-        let cluster = PlaneCluster(isSettled: false)
+        let cluster = PlaneCluster(isSynced: false)
         let key = cluster.key(ownedBy: [0, 1])
         cluster.plant("old", key, at: 2)
 
@@ -130,7 +130,7 @@ struct DataPlaneReadTests {
 
     @Test("While owners are not settled and a former one cannot be reached, it is an error and no miss")
     func unsettledUnreachable() {
-        let cluster = PlaneCluster(isSettled: false)
+        let cluster = PlaneCluster(isSynced: false)
         let key = cluster.key(ownedBy: [0, 1])
         cluster.wire.stations[2].isDown = true
 

@@ -350,7 +350,7 @@ struct DataPlaneWriteTests {
     @Test(
         "An owner that was away learns of the present entry before it decides, even if it holds an older one")
     func outdatedDecision() {
-        let cluster = PlaneCluster(isSettled: false)
+        let cluster = PlaneCluster(isSynced: false)
         let key = cluster.key(ownedBy: [0, 1])
         cluster.plant("5", key, at: 0, age: .seconds(60))
         cluster.plant("10", key, at: 1, age: .seconds(1))
@@ -393,7 +393,7 @@ struct DataPlaneWriteTests {
 
     @Test("An owner that does not know the key yet asks the others before it decides")
     func unsettledDecision() {
-        let cluster = PlaneCluster(isSettled: false)
+        let cluster = PlaneCluster(isSynced: false)
         let key = cluster.key(ownedBy: [0, 1])
         cluster.plant("old", key, at: 2)
 
@@ -404,7 +404,7 @@ struct DataPlaneWriteTests {
 
     @Test("An owner that cannot learn of the present entry does not decide")
     func unsettledUnreachable() {
-        let cluster = PlaneCluster(isSettled: false)
+        let cluster = PlaneCluster(isSynced: false)
         let key = cluster.key(ownedBy: [0, 1])
         cluster.wire.stations[2].isDown = true
 

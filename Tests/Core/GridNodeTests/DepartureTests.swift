@@ -22,7 +22,7 @@ struct DepartureTests {
         let (before, placedBefore) = ((0..<6).map(queued), cluster.ownershipCounts[1])
 
         for number in 1...3 {
-            cluster.wire.run(number) { $0.leave(handingOverFor: .seconds(10), at: $1, into: &$2) }
+            cluster.wire.run(number) { $0.leave(handingOffFor: .seconds(10), at: $1, into: &$2) }
             if millisecondsApart > 0 { cluster.wire.advance(by: .milliseconds(millisecondsApart)) }
         }
         cluster.wire.advance(by: .milliseconds(100))
@@ -47,7 +47,7 @@ struct DepartureTests {
             table: tables[1], localIndex: 0, addresses: old.addresses, outboxes: old.outboxes,
             ordering: tables[0])
 
-        _ = OwnershipChange(from: old, to: new).enqueueHandOvers()
+        _ = OwnershipChange(from: old, to: new).enqueueHandoffs()
 
         let first = try #require(new.outboxes[2]?.beginComparison()).slots.sorted
         #expect(!first.isEmpty && first.allSatisfy { Array(old.table.owners(of: $0)) == [0, 1] })
@@ -57,7 +57,7 @@ struct DepartureTests {
     @Test("A node whose handoff is overdue says good-bye only when its last writes are delivered")
     func lastWrites() throws {
         let outbox = try #require(makeOwnership(local: 0, count: 2).outboxes[1])
-        _ = outbox.enqueue(SlotSet([KeySlot(index: 0)]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([KeySlot(index: 0)]), for: .handoff)
         var departure = Departure(at: .zero, patience: .seconds(8))
         var now = Instant.zero
         func steps(until end: Duration) -> [Departure.Step] {
@@ -78,7 +78,7 @@ struct DepartureTests {
         _ = outbox.writeBatch(1, from: makeReplica(0).store, byteLimit: 1_000, into: &batch) { $0 }
         outbox.confirm(1, at: WallTime(milliseconds: 0))
 
-        let unfinished = try #require(UnfinishedHandOver(outbox))
+        let unfinished = try #require(UnfinishedHandoff(outbox))
         #expect(unfinished.keyCount == 0)
         #expect(steps(until: .milliseconds(7_510)) == [.announce(unfinished: [unfinished])])
     }
@@ -88,13 +88,13 @@ struct DepartureTests {
         arguments: [(30, 100, 37), (90, 60, 59), (30, 0, 7)])
     func progress(progressSeconds: Int, limit: Int, resignsAfter: Int) throws {
         let outbox = try #require(makeOwnership(local: 0, count: 2).outboxes[1])
-        _ = outbox.enqueue(.all, for: .handOver)
+        _ = outbox.enqueue(.all, for: .handoff)
         var departure = Departure(at: .zero, patience: .seconds(8), limit: .seconds(limit))
 
         let second = (0...200).first { second in
             if second <= progressSeconds {
                 outbox.finishComparison(
-                    of: KeySlot(index: UInt16(second)), isHandOver: true, lacking: .nothing)
+                    of: KeySlot(index: UInt16(second)), isHandoff: true, lacking: .nothing)
             }
             while let step = departure.nextStep(sendingThrough: [outbox], at: .zero + .seconds(second)) {
                 if step == .resign { return true }

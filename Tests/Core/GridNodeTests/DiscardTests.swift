@@ -37,7 +37,7 @@ struct DiscardTests {
 
     @Test(
         "An owner refuses such a value from any member once it has had a handoff or repair with a veto",
-        arguments: [(45, .handOver, nil), (45, .repair, nil), (15, .handOver, "old")]
+        arguments: [(45, .handoff, nil), (45, .repair, nil), (15, .handoff, "old")]
             as [(Int, RepairReason, String?)])
     func inherited(missedFor: Int, reason: RepairReason, expected: String?) throws {
         let cluster = PlaneCluster(3, replicaCount: 3)
@@ -48,7 +48,7 @@ struct DiscardTests {
 
         try cluster.noteMissed(key, at: 0, by: 2, for: .seconds(missedFor))
         try cluster.compare(key, from: 0, to: 2, for: reason)
-        try cluster.compare(key, from: 1, to: 2, for: .handOver)
+        try cluster.compare(key, from: 1, to: 2, for: .handoff)
 
         #expect(cluster.held(key, at: 2) == expected)
     }
@@ -57,7 +57,7 @@ struct DiscardTests {
     func changeBeforeHandoff() throws {
         let outbox = Outbox(peer: identity(1).node, address: identity(1).address, number: 0)
         let key = bytes("key")
-        _ = outbox.enqueue(SlotSet([KeySlot(of: key.span)]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([KeySlot(of: key.span)]), for: .handoff)
 
         _ = outbox.enqueue(key.span, in: KeySlot(of: key.span))
 
@@ -67,14 +67,14 @@ struct DiscardTests {
     @Test(
         "The veto of a witness removes the value at the primary and at a third owner",
         arguments: [[0], [2], [0, 2]])
-    func witnessVeto(holders: [Int]) throws {
+    func respondentVeto(holders: [Int]) throws {
         let cluster = PlaneCluster(3, replicaCount: 3)
         let key = cluster.key(ownedBy: [0, 1, 2])
         for holder in holders { cluster.plant("41", key, at: holder, age: .seconds(60)) }
         cluster.plant("deleted", key, at: 1, age: .seconds(30))
         cluster.evict(key, at: 1)
         try cluster.noteMissed(key, at: 1, by: 2, for: .seconds(45))
-        cluster.replicas[0].primacy.doubt(nil, at: cluster.replicas[0].clock.latest)
+        cluster.replicas[0].primaryState.doubt(nil, at: cluster.replicas[0].clock.latest)
 
         let answer = cluster.wait(for: setting(key, to: "changed", .ifPresent), at: 0)?.answer
 
@@ -91,11 +91,11 @@ struct DiscardTests {
         cluster.plant("new", key, at: 1, age: .seconds(30))
         cluster.evict(key, at: 1)
         try cluster.noteMissed(key, at: 1, by: 0, for: .seconds(45))
-        cluster.replicas[0].primacy.doubt(nil, at: .zero)
+        cluster.replicas[0].primaryState.doubt(nil, at: .zero)
         func isConfirmedByChange() -> Bool {
             cluster.wait(for: incrementing(key), at: 0)
             cluster.wire.advance(by: .seconds(1))
-            return cluster.replicas[0].primacy.confirmed.contains(slot)
+            return cluster.replicas[0].primaryState.confirmed.contains(slot)
         }
         #expect(!isConfirmedByChange())
 
@@ -175,7 +175,7 @@ struct DiscardTests {
         cluster.plant("41", key, at: 2, age: .seconds(60))
         cluster.plant("7", key, at: 0, age: .seconds(evictedAge))
         cluster.evict(key, at: 0)
-        cluster.replicas[0].primacy.doubt(nil, at: cluster.replicas[0].clock.latest)
+        cluster.replicas[0].primaryState.doubt(nil, at: cluster.replicas[0].clock.latest)
 
         cluster.wait(for: incrementing(key), at: 0)
 
@@ -189,7 +189,7 @@ struct DiscardTests {
         cluster.plant("7", key, at: 1, age: .seconds(60))
         for holder in [0, 2] { cluster.plant("41", key, at: holder, age: .seconds(30)) }
         cluster.evict(key, at: 0)
-        cluster.replicas[0].primacy.doubt(nil, at: cluster.replicas[0].clock.latest)
+        cluster.replicas[0].primaryState.doubt(nil, at: cluster.replicas[0].clock.latest)
 
         cluster.wait(for: incrementing(key), at: 0)
 
@@ -202,7 +202,7 @@ struct DiscardTests {
         let key = cluster.key(ownedBy: [0, 1])
         for holder in [0, 2] { cluster.plant("hot", key, at: holder, age: .seconds(30)) }
         cluster.evict(key, at: 0)
-        cluster.replicas[0].primacy.doubt(nil, at: cluster.replicas[0].clock.latest)
+        cluster.replicas[0].primaryState.doubt(nil, at: cluster.replicas[0].clock.latest)
 
         cluster.wait(for: .orderedRead(key: key), at: 0)
 

@@ -44,7 +44,7 @@ struct HandoffPollTests {
 
     @Test("A member confirms nothing while it has slots to hand over")
     func pending() {
-        _ = ownership.outboxes[1]?.enqueue(SlotSet([KeySlot(index: 1)]), for: .handOver)
+        _ = ownership.outboxes[1]?.enqueue(SlotSet([KeySlot(index: 1)]), for: .handoff)
         let poll = HandoffPoll(ownership, at: .zero)
 
         let isDelivered = [1, 2].map {

@@ -49,17 +49,17 @@ struct KeyLockTests {
     func orphanedWaiters() throws {
         let replica = makeReplica(0)
         replica.publish(makeOwnership(local: 0, count: 1))
-        let executor = OrderExecutor(replica: replica, writeTimeout: .milliseconds(900))
-        let findings = WitnessPoll.Findings(ownership: replica.ownership)
+        let executor = ForwardedRequestExecutor(replica: replica, writeTimeout: .milliseconds(900))
+        let findings = ReplicaQuery.Findings(ownership: replica.ownership)
 
         for (holder, now) in [(1, 1), (2, 601)] as [(UInt64, UInt64)] {
             let locking = SlotTransaction.Locking(.wait, holder: holder, keys: [])
-            let order = Order(
+            let forwarded = ForwardedRequest(
                 .transaction(SlotTransaction(requiring: [], steps: [.read(key: a)], locking: locking)), .one,
                 for: .user(OperationID(rawValue: holder)), tracedBy: nil, timeout: .milliseconds(900),
                 at: time(holder))
             _ = try executor.execute(
-                order, after: findings, at: Moment(instant: time(now), wall: WallTime(milliseconds: 1)))
+                forwarded, after: findings, at: Moment(instant: time(now), wall: WallTime(milliseconds: 1)))
             #expect(replica.locks.holdsAll(of: [a], for: holder, at: time(now)))
         }
 
@@ -292,7 +292,7 @@ struct CrossSlotTests {
         for number in 0..<2 { cluster.place(number, on: 2) }
         let next = transaction.receive(answers(to: transaction.begin(), at: 1))
         #expect(!cluster.replicas[0].locks.isEmpty)
-        cluster.replicas[2].primacy.doubt(nil, at: .zero)
+        cluster.replicas[2].primaryState.doubt(nil, at: .zero)
         for number in 0..<3 { cluster.place(number, on: 3) }
         for replica in cluster.replicas { replica.slots.disposed(of: .all) }
         cluster.wire.advance(by: .milliseconds(10))

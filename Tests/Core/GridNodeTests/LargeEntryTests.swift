@@ -31,7 +31,7 @@ struct LargeEntryTests {
             cluster.settle(number)
         }
         cluster.replicas[3].slots.unsettle(.all)
-        cluster.replicas[3].primacy.doubt(nil, at: .zero)
+        cluster.replicas[3].primaryState.doubt(nil, at: .zero)
         cluster.warmUp()
     }
 
@@ -77,12 +77,12 @@ struct LargeEntryTests {
     @Test(
         "Changes travel without the rest, in whichever order the members hear of the join",
         arguments: Kind.allCases, [[0, 1, 2], [2, 1, 0], [1, 0, 2]])
-    func changes(kind: Kind, order: [Int]) {
+    func changes(kind: Kind, forwarded: [Int]) {
         fill(kind)
         var (byteCount, next) = (0, 1_000)
         cluster.wire.onWritten = { byteCount += $1.count }
 
-        for number in order + [nil] {
+        for number in forwarded + [nil] {
             for entry in 0..<12 {
                 #expect(
                     cluster.wait(for: adding(next..<next + 1, to: kind), at: entry % 4)?.answer == applied)
@@ -91,13 +91,13 @@ struct LargeEntryTests {
             }
             if let number { cluster.place(number, on: 4) }
             // Once node 0 has let go, node 3 waits for the other owner and exchanges views with it.
-            if number == 0, order.first == 0 { cluster.place(1, on: 4) }
+            if number == 0, forwarded.first == 0 { cluster.place(1, on: 4) }
         }
         cluster.wire.advance(by: .seconds(1))
 
         #expect([3, 0].map { addedCount(kind, at: $0) } == [48, 48])
         // A string has no journal, so node 3 is answered with all of it as long as it gets none of the other changes.
-        let roundCount = kind == .string ? (order.firstIndex(of: 0) ?? 0) + 1 : 1
+        let roundCount = kind == .string ? (forwarded.firstIndex(of: 0) ?? 0) + 1 : 1
         #expect(byteCount < (1 + 3 * roundCount) * Self.byteCount)
         #expect(cluster.leftovers == [0, 0, 0, 0])
     }

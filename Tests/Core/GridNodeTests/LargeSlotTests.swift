@@ -109,16 +109,16 @@ struct LargeSlotTests {
     }
 
     @Test("A handoff syncs the new owner, and sends only what it lacks")
-    func handOver() throws {
+    func handoff() throws {
         let cluster = makeCluster()
         plant("v", keys("common"), at: 0, 1, age: 60, in: cluster)
         plant("v", keys("lacking"), at: 0, age: 60, in: cluster)
         cluster.replicas[1].slots.unsettle(SlotSet([slot]))
 
-        try compare(for: .handOver, in: cluster)
+        try compare(for: .handoff, in: cluster)
 
         #expect(values(keys("lacking"), at: 1, in: cluster) == ["v"])
-        #expect(cluster.replicas[1].isSettled(slot))
+        #expect(cluster.replicas[1].isSynced(slot))
         #expect(cluster.replicas[1].statistics.supersededEntryCount == 0)
     }
 
@@ -127,20 +127,20 @@ struct LargeSlotTests {
         let cluster = makeCluster()
         plant("v", keys("lacking"), at: 0, age: 60, in: cluster)
         let outbox = Outbox(peer: identity(1).node, address: identity(1).address, number: 0)
-        _ = outbox.enqueue(SlotSet([slot]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([slot]), for: .handoff)
         _ = outbox.beginComparison()
         outbox.finishComparison(
-            of: slot, in: ScanRange(from: .start, to: nil), isHandOver: true, lacking: .everything)
+            of: slot, in: ScanRange(from: .start, to: nil), isHandoff: true, lacking: .everything)
         var writer = WireWriter()
         let page = outbox.writeBatch(1, from: cluster.replicas[0].store, byteLimit: 1 << 20, into: &writer) {
             $0
         }
 
         outbox.retry(1)
-        outbox.finishComparison(of: slot, isHandOver: true, lacking: .nothing)
+        outbox.finishComparison(of: slot, isHandoff: true, lacking: .nothing)
 
         #expect(page?.finishedSlots == SlotSet())
-        #expect(outbox.isEmpty && outbox.beginComparison()?.reason == .handOver)
+        #expect(outbox.isEmpty && outbox.beginComparison()?.reason == .handoff)
     }
 
     @Test(

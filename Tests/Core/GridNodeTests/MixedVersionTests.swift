@@ -26,7 +26,7 @@ struct MixedVersionTests {
 
     @Test("A member that announces no capability is sent no kind of message beyond wire 1.0")
     func onlyWhatItUnderstands() {
-        let cluster = PlaneCluster(isSettled: false, legacy: [0])
+        let cluster = PlaneCluster(isSynced: false, legacy: [0])
         var kinds: Set<UInt8> = []
         cluster.wire.onWritten = { station, written in
             guard station == 0 else { return }
@@ -50,7 +50,7 @@ struct MixedVersionTests {
 
     @Test(
         "A request of an unknown kind is answered as unsupported, and fails at once",
-        arguments: [UInt8(200), DataKind.order])
+        arguments: [UInt8(200), DataKind.forwardedRequest])
     func unsupported(kind: UInt8) {
         let cluster = PlaneCluster()
         cluster.warmUp()

@@ -14,7 +14,7 @@ final class NodeCluster {
     let replicas: [Replica]
     private(set) var ownershipCounts: [Int]
     private(set) var woken: [[Outbox]]
-    private(set) var unfinishedHandOvers: [UnfinishedHandOver] = []
+    private(set) var unfinishedHandoffs: [UnfinishedHandoff] = []
 
     init(
         _ count: Int, identities: [LinkIdentity]? = nil, capabilities: Capabilities = .current,
@@ -48,7 +48,7 @@ final class NodeCluster {
             wire.stations[number].onEffects = { [unowned self] effects in
                 if effects.ownership != nil { ownershipCounts[number] += 1 }
                 woken[number] += effects.wokenOutboxes
-                unfinishedHandOvers += effects.unfinishedHandOvers
+                unfinishedHandoffs += effects.unfinishedHandoffs
             }
         }
     }
@@ -69,7 +69,7 @@ final class NodeCluster {
     func drainOutboxes() {
         for case let outbox? in replicas.flatMap(\.ownership.outboxes) {
             while let (slots, _) = outbox.beginComparison() {
-                outbox.finishComparison(ofEmpty: slots, isHandOver: false)
+                outbox.finishComparison(ofEmpty: slots, isHandoff: false)
             }
         }
     }

@@ -22,7 +22,7 @@ struct NodeTests {
         cluster.start(0)
 
         #expect(cluster.isReady(0))
-        #expect(cluster.replicas[0].slots.settledCount == 16_384)
+        #expect(cluster.replicas[0].slots.syncedCount == 16_384)
         #expect(cluster.replicas[0].ownership.localIndex == 0)
     }
 
@@ -45,13 +45,13 @@ struct NodeTests {
 
         #expect(cluster.isReady(1))
         #expect(cluster.replicas[1].owns(KeySlot(index: 0)))
-        #expect(cluster.replicas[1].slots.settledCount == 0)
-        #expect(cluster.replicas[0].slots.settledCount == 16_384)
+        #expect(cluster.replicas[1].slots.syncedCount == 0)
+        #expect(cluster.replicas[0].slots.syncedCount == 16_384)
         cluster.replicas[1].slots.receivedWhole(SlotSet([KeySlot(index: 7)]), at: cluster.wire.now)
-        #expect(cluster.replicas[1].slots.settledCount == 1)
+        #expect(cluster.replicas[1].slots.syncedCount == 1)
         cluster.wire.advance(by: .seconds(11))
 
-        #expect(cluster.replicas[1].slots.settledCount == 16_384)
+        #expect(cluster.replicas[1].slots.syncedCount == 16_384)
     }
 
     @Test("A joiner is not settled while a former owner that it hears has not delivered the slots")
@@ -60,11 +60,11 @@ struct NodeTests {
         cluster.startAll()
 
         cluster.wire.advance(by: .seconds(200))
-        #expect(cluster.replicas[1].slots.settledCount == 0)
+        #expect(cluster.replicas[1].slots.syncedCount == 0)
 
         cluster.drainOutboxes()
         cluster.wire.advance(by: .seconds(121))
-        #expect(cluster.replicas[1].slots.settledCount == 16_384)
+        #expect(cluster.replicas[1].slots.syncedCount == 16_384)
     }
 
     @Test(
@@ -79,15 +79,15 @@ struct NodeTests {
         cluster.drainOutboxes()
         joiner.slots.receivedWhole(SlotSet([KeySlot(index: 7)]), at: cluster.wire.now)
         cluster.wire.advance(by: .seconds(1))
-        #expect(joiner.slots.settledCount == (missesMember ? 1 : 16_384))
+        #expect(joiner.slots.syncedCount == (missesMember ? 1 : 16_384))
         cluster.wire.advance(by: .seconds(8))
-        #expect(joiner.slots.settledCount == (missesMember ? 1 : 16_384))
+        #expect(joiner.slots.syncedCount == (missesMember ? 1 : 16_384))
         cluster.wire.advance(by: .seconds(2))
-        #expect(joiner.slots.settledCount == 16_384)
+        #expect(joiner.slots.syncedCount == 16_384)
     }
 
     @Test("While slots keep being handed over, a joiner does not count as settled in the others")
-    func longHandOver() {
+    func longHandoff() {
         let cluster = NodeCluster(2, capabilities: .withoutHandoffReports)
         cluster.startAll()
         for slot in 0..<6 {
@@ -95,9 +95,9 @@ struct NodeTests {
             let received = SlotSet([KeySlot(index: UInt16(slot))])
             cluster.replicas[1].slots.receivedWhole(received, at: cluster.wire.now)
         }
-        #expect(cluster.replicas[1].slots.settledCount == 6)
+        #expect(cluster.replicas[1].slots.syncedCount == 6)
         cluster.wire.advance(by: .seconds(11))
-        #expect(cluster.replicas[1].slots.settledCount == 16_384)
+        #expect(cluster.replicas[1].slots.syncedCount == 16_384)
     }
 
     @Test(
@@ -115,7 +115,7 @@ struct NodeTests {
         }
         cluster.wire.advance(by: .seconds(120))
 
-        #expect(cluster.replicas[1].slots.settledCount == 16_384)
+        #expect(cluster.replicas[1].slots.syncedCount == 16_384)
     }
 
     @Test("All nodes come to the same placement, and former owners send what the joiner needs")
@@ -171,7 +171,7 @@ struct NodeTests {
         let cluster = NodeCluster(3)
         cluster.startAll()
 
-        cluster.wire.run(1) { $0.leave(handingOverFor: .seconds(1), at: $1, into: &$2) }
+        cluster.wire.run(1) { $0.leave(handingOffFor: .seconds(1), at: $1, into: &$2) }
         cluster.wire.advance(by: .seconds(5))
 
         #expect(cluster.hasLeft(1))
@@ -183,12 +183,12 @@ struct NodeTests {
     @Test(
         "A node that leaves hands over to the next owners first, serving its users, and says good-bye when its patience ends"
     )
-    func handingOver() {
+    func handingOff() {
         let cluster = NodeCluster(4)
         cluster.startAll()
         let owned = (0..<UInt16(KeySlot.count)).map(KeySlot.init(index:)).filter(cluster.replicas[1].owns)
 
-        cluster.wire.run(1) { $0.leave(handingOverFor: .seconds(2), at: $1, into: &$2) }
+        cluster.wire.run(1) { $0.leave(handingOffFor: .seconds(2), at: $1, into: &$2) }
         cluster.wire.advance(by: .seconds(1))
 
         // With three copies among four members, the one member that lacked a slot gets it.
@@ -202,12 +202,12 @@ struct NodeTests {
         cluster.wire.advance(by: .milliseconds(600))
         #expect(!cluster.replicas[1].acceptsRequests)
         #expect(!cluster.hasLeft(1))
-        #expect(cluster.unfinishedHandOvers.isEmpty)
+        #expect(cluster.unfinishedHandoffs.isEmpty)
         cluster.wire.advance(by: .milliseconds(4_400))
 
         #expect(cluster.hasLeft(1))
         // No data plane was there to send anything.
-        #expect(cluster.unfinishedHandOvers.map(\.slotCount).reduce(0, +) >= owned.count)
+        #expect(cluster.unfinishedHandoffs.map(\.slotCount).reduce(0, +) >= owned.count)
         #expect(cluster.memberNames(0) == ["node-0", "node-2", "node-3"])
     }
 
@@ -228,13 +228,13 @@ struct NodeTests {
 
         cluster.wire.advance(by: .seconds(30))
         #expect(cluster.members(2).contains { $0.state == .suspect })
-        #expect(cluster.replicas[2].slots.settledCount == 0)
+        #expect(cluster.replicas[2].slots.syncedCount == 0)
         // The member that stays reports its delivery although it misses the dead one.
         for _ in 0..<90 {
             cluster.drainOutboxes()
             cluster.wire.advance(by: .seconds(1))
         }
-        #expect(cluster.replicas[2].slots.settledCount == 16_384)
+        #expect(cluster.replicas[2].slots.syncedCount == 16_384)
     }
 
     @Test("Owners that do not reach each other for minutes are settled once they do")
@@ -245,20 +245,20 @@ struct NodeTests {
         cluster.startAll()
         cluster.wire.advance(by: .seconds(180))
         #expect(cluster.members(2).allSatisfy { $0.state == .alive })
-        #expect(cluster.replicas[2].slots.settledCount == 0)
+        #expect(cluster.replicas[2].slots.syncedCount == 0)
 
         cluster.wire.stations[1].unreachable = []
         cluster.wire.stations[2].unreachable = []
         cluster.drainOutboxes()
         cluster.wire.advance(by: .seconds(180))
-        #expect(cluster.replicas[2].slots.settledCount == 16_384)
+        #expect(cluster.replicas[2].slots.syncedCount == 16_384)
     }
 
     @Test("A single node has left as soon as it wants to")
     func leavingAlone() {
         let cluster = NodeCluster(1)
         cluster.start(0)
-        cluster.wire.run(0) { $0.leave(handingOverFor: .seconds(1), at: $1, into: &$2) }
+        cluster.wire.run(0) { $0.leave(handingOffFor: .seconds(1), at: $1, into: &$2) }
         #expect(cluster.hasLeft(0))
     }
 
@@ -332,7 +332,7 @@ struct NodeTests {
         nodes.wire.advance(by: .seconds(5))
         nodes.drainOutboxes()
         nodes.wire.advance(by: .seconds(10))
-        #expect(nodes.replicas[1].slots.settledCount == 16_384)
+        #expect(nodes.replicas[1].slots.syncedCount == 16_384)
         let former = nodes.replicas[0].ownership.outboxes[1]
 
         nodes.wire.stations[1].isDown = true
@@ -349,7 +349,7 @@ struct NodeTests {
         let isAnother = present !== former
         #expect(isAnother)
         #expect(present?.statistics.waitingSlotCount == 16_384)
-        #expect(nodes.replicas[2].slots.settledCount == 0)
+        #expect(nodes.replicas[2].slots.syncedCount == 0)
     }
 
     @Test("A life that hears of a later one under its name serves nobody any more")

@@ -106,7 +106,7 @@ struct OwnershipChangeTests {
 
         #expect(change.gained.count == 16_384)
         #expect(change.gained.allSatisfy { !change.isHeldElsewhere($0) })
-        #expect(change.enqueueHandOvers().isEmpty)
+        #expect(change.enqueueHandoffs().isEmpty)
     }
 
     @Test(
@@ -120,11 +120,11 @@ struct OwnershipChangeTests {
         let joined = OwnershipChange(from: .none, to: joiner)
         #expect(joined.gained.count == ownedSlots(joiner, by: [2]))
         #expect(joined.gained.allSatisfy { joined.isHeldElsewhere($0) })
-        #expect(joined.enqueueHandOvers().isEmpty)
+        #expect(joined.enqueueHandoffs().isEmpty)
 
         let change = OwnershipChange(from: old, to: new)
         #expect(change.gained.isEmpty)
-        #expect(change.enqueueHandOvers().map(\.peer) == [node(2)])
+        #expect(change.enqueueHandoffs().map(\.peer) == [node(2)])
         #expect(slotCount(new, 2) == ownedSlots(new, by: [2]))
         #expect(slotCount(new, 1) == 0)
     }
@@ -140,7 +140,7 @@ struct OwnershipChangeTests {
         #expect(change.gained.count == 16_384 - ownedSlots(old, by: [0]))
         // Every slot that it gained was held by the one who is still there.
         #expect(change.gained.allSatisfy { change.isHeldElsewhere($0) })
-        _ = change.enqueueHandOvers()
+        _ = change.enqueueHandoffs()
         #expect(slotCount(new, 1) == ownedSlots(old, by: [0]) - ownedSlots(old, by: [0, 1]))
     }
 
@@ -168,7 +168,7 @@ struct OwnershipChangeTests {
             let now = Moment(
                 instant: Instant(nanoseconds: second * 1_000_000_000),
                 wall: WallTime(milliseconds: second * 1_000))
-            rebalance.note(change, failed: failed, isHandingOver: false, at: now)
+            rebalance.note(change, failed: failed, isHandingOff: false, at: now)
             return [rebalance.missedSince?.wall.milliseconds, UInt64(rebalance.takeSuspected().count)]
         }
         let shared = UInt64(ownedSlots(ownership(of: three, local: node(0)), by: [0, 2]))
@@ -217,7 +217,7 @@ struct OwnershipChangeTests {
         let change = OwnershipChange(from: old, to: new)
 
         #expect(change.gained.isEmpty)
-        #expect(change.enqueueHandOvers().map(\.peer) == [node(1, epoch: 2)])
+        #expect(change.enqueueHandoffs().map(\.peer) == [node(1, epoch: 2)])
         #expect(slotCount(new, 1) == 16_384)
     }
 
@@ -230,7 +230,7 @@ struct OwnershipChangeTests {
         let new = ownership(of: all, local: node(0))
         let again = OwnershipChange(from: ownership(of: [node(0), node(1)], local: node(0)), to: new)
 
-        _ = again.enqueueHandOvers()
+        _ = again.enqueueHandoffs()
 
         #expect(slotCount(new, 1) == 0)
         #expect(slotCount(new, 2) == ownedSlots(new, by: [2]))
@@ -249,7 +249,7 @@ struct OwnershipChangeTests {
         }
         let change = OwnershipChange(from: old, to: new)
 
-        _ = change.enqueueHandOvers(ownedRecently: lost)
+        _ = change.enqueueHandoffs(ownedRecently: lost)
 
         let gainedFromLocal = change.newOwnerCount(of: 3) { Array(old.table.owners(of: $0)) == [0] }
         #expect(lost.count > 1_000)

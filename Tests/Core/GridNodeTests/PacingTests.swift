@@ -61,13 +61,13 @@ struct PacingTests {
     }
 
     @Test("Slots are handed over no faster than allowed, and single changes do not wait for them")
-    func handOver() throws {
-        let cluster = PlaneCluster(2) { $0.handOverBytesPerSecond = 1 << 20 }
+    func handoff() throws {
+        let cluster = PlaneCluster(2) { $0.handoffBytesPerSecond = 1 << 20 }
         let slot = KeySlot(of: bytes("{t}").span)
         let large = String(repeating: "x", count: 64 << 10)
         for number in 0..<64 { cluster.plant(large, bytes("{t}\(number)"), at: 0) }
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
-        #expect(outbox.enqueue(SlotSet([slot]), for: .handOver) == .wakesFlusher)
+        #expect(outbox.enqueue(SlotSet([slot]), for: .handoff) == .wakesFlusher)
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
 
         cluster.wire.advance(by: .milliseconds(500))
@@ -83,7 +83,7 @@ struct PacingTests {
     @Test(
         "A slot that is handed to its future owner does not travel back to the present ones",
         arguments: [Duration.seconds(5), .zero])
-    func handOverAhead(age: Duration) throws {
+    func handoffAhead(age: Duration) throws {
         let cluster = PlaneCluster()
         let key = cluster.key(ownedBy: [0, 2])
         cluster.warmUp()
@@ -95,7 +95,7 @@ struct PacingTests {
         cluster.wire.onWritten = { byteCount += $1.count }
 
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
-        _ = outbox.enqueue(SlotSet([KeySlot(of: key.span)]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([KeySlot(of: key.span)]), for: .handoff)
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         cluster.wire.advance(by: .seconds(1))
 
@@ -147,7 +147,7 @@ struct PacingTests {
             if byteCount > 1 << 20 { wire.stations[1].isDeaf = true }
         }
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
-        _ = outbox.enqueue(.all, for: .handOver)
+        _ = outbox.enqueue(.all, for: .handoff)
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
 
         cluster.wire.advance(by: .milliseconds(20))
@@ -165,7 +165,7 @@ struct PacingTests {
     @Test("A new owner pulls no faster than allowed, however many members have slots for it")
     func pull() throws {
         let cluster = PlaneCluster(4, replicaCount: 4) {
-            ($0.handOverBytesPerSecond, $0.batchByteLimit) = (1 << 20, 16 << 10)
+            ($0.handoffBytesPerSecond, $0.batchByteLimit) = (1 << 20, 16 << 10)
         }
         for member in 1...3 {
             for number in 0..<256 {
@@ -173,7 +173,7 @@ struct PacingTests {
                     String(repeating: "x", count: 16 << 10), bytes("\(member) \(number)"), at: member)
             }
             let outbox = try #require(cluster.replicas[member].ownership.outboxes[0])
-            _ = outbox.enqueue(.all, for: .handOver)
+            _ = outbox.enqueue(.all, for: .handoff)
             cluster.wire.run(member) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         }
 
@@ -185,12 +185,12 @@ struct PacingTests {
     }
 
     @Test("Slots do not travel for free with a stream of single changes")
-    func handOverUnderLoad() throws {
-        let cluster = PlaneCluster(2) { $0.handOverBytesPerSecond = 1 << 20 }
+    func handoffUnderLoad() throws {
+        let cluster = PlaneCluster(2) { $0.handoffBytesPerSecond = 1 << 20 }
         let large = String(repeating: "x", count: 64 << 10)
         for number in 0..<128 { cluster.plant(large, bytes("{t}\(number)"), at: 0) }
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
-        _ = outbox.enqueue(SlotSet([KeySlot(of: bytes("{t}").span)]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([KeySlot(of: bytes("{t}").span)]), for: .handoff)
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
 
         for _ in 0..<2_000 {
@@ -205,15 +205,15 @@ struct PacingTests {
 
     @Test("Keys that an owner did not take at first are sent no faster than slots")
     func hints() throws {
-        let cluster = PlaneCluster(2) { $0.handOverBytesPerSecond = 1 << 20 }
+        let cluster = PlaneCluster(2) { $0.handoffBytesPerSecond = 1 << 20 }
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
-        cluster.replicas[1].kinship.marks = [1]
+        cluster.replicas[1].historyCheck.marks = [1]
         for key in (0..<64).map({ bytes("\($0)") }) {
             cluster.plant(String(repeating: "x", count: 64 << 10), key, at: 0, age: .seconds(50_000))
             _ = outbox.enqueue(key.span, in: KeySlot(of: key.span))
         }
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
-        cluster.replicas[0].kinship.marks = [1]
+        cluster.replicas[0].historyCheck.marks = [1]
 
         cluster.wire.advance(by: .seconds(3))
         #expect((16...40).contains(cluster.replicas[1].store.liveEntryCount))

@@ -74,10 +74,11 @@ final class PlaneCluster {
     private(set) var traced: [Int: [TracedRequest]] = [:]
     /// With whom each member wants to compare views.
     private(set) var dissenters: [Int: [NodeAddress]] = [:]
-    private(set) var surveyed: [Int: [SurveyID: Result<SurveyFindings, OperationFailure>]] = [:]
+    private(set) var completedQueries:
+        [Int: [ClusterQueryID: Result<ClusterQueryResults, OperationFailure>]] = [:]
 
     init(
-        _ count: Int = 3, replicaCount: Int = 2, isSettled: Bool = true,
+        _ count: Int = 3, replicaCount: Int = 2, isSynced: Bool = true,
         limits: Outbox.Limits = Outbox.Limits(), nearCacheCapacity: Int = 0, readsFromPrimary: Bool = false,
         legacy: Set<Int> = [], zones: [String] = [],
         _ change: (inout DataPlaneConfiguration) -> Void = { _ in }
@@ -101,7 +102,7 @@ final class PlaneCluster {
                 local: number, count: count, replicaCount: replicaCount, limits: limits, legacy: legacy,
                 zones: zones)
             replicas[number].publish(ownership)
-            if isSettled { settle(number) }
+            if isSynced { settle(number) }
             wire.run(number) { $0.ownershipChanged(to: ownership, at: $1, into: &$2) }
         }
     }
@@ -109,7 +110,8 @@ final class PlaneCluster {
     func settle(_ number: Int) {
         replicas[number].slots.settle(.all)
         let ownership = replicas[number].ownership
-        replicas[number].primacy.confirm(SlotSet(ownership.primarySlots), by: ownership, delivered: .zero)
+        replicas[number].primaryState.confirm(
+            SlotSet(ownership.primarySlots), by: ownership, delivered: .zero)
     }
 
     /// Lets one member place the slots on the first `count` members.
@@ -125,8 +127,8 @@ final class PlaneCluster {
         for completed in effects.completed {
             answers[number, default: [:]][completed.operation] = completed.answer.withoutStamp
         }
-        for completed in effects.surveyed {
-            surveyed[number, default: [:]][completed.survey] = completed.result
+        for completed in effects.completedQueries {
+            completedQueries[number, default: [:]][completed.clusterQuery] = completed.result
         }
         if let dissenter = effects.dissenter { dissenters[number, default: []].append(dissenter) }
         if !effects.traced.isEmpty { traced[number, default: []] += effects.traced }

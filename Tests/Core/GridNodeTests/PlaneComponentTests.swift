@@ -101,7 +101,7 @@ struct ReplicationReceiverTests {
 
         #expect(target.replica.store.liveEntryCount == (isClockAcceptable ? 1 : 0))
         // A batch that was refused will come again, so the handoff is not over.
-        #expect(target.replica.slots.latestHandOverAt == (isClockAcceptable ? .zero : target.now.instant))
+        #expect(target.replica.slots.latestHandoffAt == (isClockAcceptable ? .zero : target.now.instant))
     }
 }
 
@@ -153,18 +153,18 @@ struct ClusterQueriesTests {
         var configuration = bench.configuration
         configuration.maximumOperationCount = 1
         var queries = ClusterQueries(replica: bench.replica, configuration: configuration)
-        queries.begin(SurveyID(rawValue: 1), .count, over: &bench.rpc, at: bench.now)
+        queries.begin(ClusterQueryID(rawValue: 1), .count, over: &bench.rpc, at: bench.now)
         queries.checkInvariants()
         #expect(throws: OperationFailure.overloaded(pending: 1, maximum: 1)) {
             try queries.checkCapacity(for: .count)
         }
 
         let request = try #require(bench.rpc.requests { _ in true }.first.flatMap { bench.rpc.take($0) })
-        if case .survey(let key) = request.purpose {
+        if case .clusterQuery(let key) = request.purpose {
             queries.receive(.counted(0), for: key, over: &bench.rpc, at: bench.now)
         }
 
         try queries.checkCapacity(for: .count)
-        #expect(bench.rpc.effects.surveyed.map(\.survey) == [SurveyID(rawValue: 1)])
+        #expect(bench.rpc.effects.completedQueries.map(\.clusterQuery) == [ClusterQueryID(rawValue: 1)])
     }
 }

@@ -50,7 +50,7 @@ struct ReplicaCountTests {
 
     private func pending(_ count: Int) -> ReplicaCount { ReplicaCount(count: count, isFinal: false) }
 
-    private func settled(_ count: Int) -> ReplicaCount { ReplicaCount(count: count, isFinal: true) }
+    private func synced(_ count: Int) -> ReplicaCount { ReplicaCount(count: count, isFinal: true) }
 
     @Test(
         "An owner counts once it has the write, and a silent one does not hide the other", arguments: [0, 3])
@@ -66,7 +66,7 @@ struct ReplicaCountTests {
         scene.cluster.wire.undeafen(1)
         scene.cluster.wire.advance(by: .seconds(10))
 
-        #expect(scene.count(2, at: entry) == settled(2))
+        #expect(scene.count(2, at: entry) == synced(2))
         #expect(scene.cluster.held(scene.key, at: 1) == "value")
     }
 
@@ -79,11 +79,11 @@ struct ReplicaCountTests {
 
         #expect(scene.cluster.write("value", scene.key, concern, at: 0) == applied)
 
-        #expect(scene.count(2, isDirect: concern == .quorum) == settled(1))
+        #expect(scene.count(2, isDirect: concern == .quorum) == synced(1))
         #expect(scene.cluster.held(scene.key, at: 1) == nil)
         scene.source = ReplicaQuestion.Source(
             origin: scene.source.origin, since: scene.cluster.replicas[0].clock.latest)
-        #expect(scene.count(2) == settled(2))
+        #expect(scene.count(2) == synced(2))
     }
 
     @Test("An owner that evicts does not fail a write of concern all, and WAIT leaves it out")
@@ -93,7 +93,7 @@ struct ReplicaCountTests {
 
         #expect(scene.cluster.write("value", scene.key, .all, at: 0) == applied)
 
-        #expect(scene.count(2) == settled(1))
+        #expect(scene.count(2) == synced(1))
     }
 
     @Test("A full owner does not count for the concern all")
@@ -136,9 +136,11 @@ struct ReplicaCountTests {
         let scene = Scene(limits: limits)
         func hasOverflow() -> Bool {
             let report = MemberReport(replica: scene.cluster.replicas[0])
-            guard case .owns(let custody) = report.answer(.custody, at: scene.cluster.wire.moment(of: 0).wall)
+            guard
+                case .owns(let syncStatus) = report.answer(
+                    .syncStatus, at: scene.cluster.wire.moment(of: 0).wall)
             else { return false }
-            return custody.hasOverflow
+            return syncStatus.hasOverflow
         }
         scene.cluster.wire.stations[1].isDeaf = true
         #expect(scene.cluster.write("value", scene.key, at: 0) == applied)
@@ -147,17 +149,17 @@ struct ReplicaCountTests {
         scene.cluster.wire.undeafen(1)
         scene.cluster.wire.advance(by: .seconds(10))
 
-        #expect(scene.count(2) == settled(2) && !hasOverflow())
+        #expect(scene.count(2) == synced(2) && !hasOverflow())
         #expect(scene.cluster.held(scene.key, at: 1) == "value")
     }
 
     @Test("A new owner does not count for earlier writes before their handoff")
-    func handOver() throws {
+    func handoff() throws {
         let scene = Scene()
         scene.cluster.plant("value", scene.key, at: 0)
         scene.cluster.wire.stations[1].isDeaf = true
         let outbox = try #require(scene.cluster.replicas[0].ownership.outboxes[1])
-        _ = outbox.enqueue(SlotSet([scene.slot]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([scene.slot]), for: .handoff)
         scene.cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         let source = ReplicaQuestion.Source(origin: scene.source.origin, since: .zero)
         let question = ReplicaQuestion(sources: [source], wantedCount: 2, timeout: .milliseconds(100))
@@ -166,7 +168,7 @@ struct ReplicaCountTests {
         scene.cluster.wire.undeafen(1)
         scene.cluster.wire.advance(by: .seconds(10))
 
-        #expect(scene.cluster.wait(for: .delivery(question), at: 3)?.replicas == settled(2))
+        #expect(scene.cluster.wait(for: .delivery(question), at: 3)?.replicas == synced(2))
     }
 
     @Test(
@@ -181,7 +183,7 @@ struct ReplicaCountTests {
         scene.source.survival = survival
         if hasLeft { scene.cluster.replicas[3].completeness.noteLeavers([identity(9).node]) }
 
-        #expect(scene.count(2) == settled(expected))
+        #expect(scene.count(2) == synced(expected))
     }
 
     @Test("What a member has confirmed still counts while it is silent", arguments: [0, 1])
@@ -203,21 +205,21 @@ struct ReplicaCountTests {
         scene.cluster.wire.advance(by: .seconds(1))
 
         #expect(
-            UnfinishedHandOver(try #require(scene.cluster.replicas[0].ownership.outboxes[1]))?
+            UnfinishedHandoff(try #require(scene.cluster.replicas[0].ownership.outboxes[1]))?
                 .refusedSlotCount == 1)
     }
 
     @Test("Terms and answers come out as they went in, and those of older members keep their meaning")
     func wire() throws {
-        let terms = ReplicaTally.Terms(
+        let options = ReplicaTally.Terms(
             wantedCount: 2, since: HybridTimestamp(packed: 7), includesDirectWrites: true, placement: 9)
         var writer = WireWriter()
-        writer.write(tallyTerms: terms)
+        writer.write(tallyTerms: options)
         writer.write(barrierAnswer: pending(1))
         let written = writer.bytes
         var reader = WireReader(written.span)
         let (readTerms, answer) = (try reader.readTallyTerms(), try reader.readBarrierAnswer())
-        #expect(readTerms == terms && answer == pending(1))
+        #expect(readTerms == options && answer == pending(1))
 
         for (bytes, expected) in [([], .unknown), ([0], .unknown), ([1], .everything)]
             as [([UInt8], ReplicaCount)]

@@ -185,17 +185,17 @@ struct ReplicaTests {
 
     @Test("A slot that was lost is not settled when it comes back")
     func settling() {
-        #expect(replica.isSettled(slot))
+        #expect(replica.isSynced(slot))
         replica.publish(.none)
-        #expect(!replica.isSettled(slot))
-        #expect(replica.slots.settledCount == 0)
+        #expect(!replica.isSynced(slot))
+        #expect(replica.slots.syncedCount == 0)
         replica.slots.settle(SlotSet([slot]))
-        #expect(!replica.isSettled(slot))
+        #expect(!replica.isSynced(slot))
         replica.publish(makeOwnership(local: 0, count: 1))
-        #expect(!replica.isSettled(slot))
+        #expect(!replica.isSynced(slot))
         replica.slots.receivedWhole(SlotSet([slot]), at: Instant(nanoseconds: 5))
-        #expect(replica.isSettled(slot))
-        #expect(replica.slots.latestHandOverAt == Instant(nanoseconds: 5))
+        #expect(replica.isSynced(slot))
+        #expect(replica.slots.latestHandoffAt == Instant(nanoseconds: 5))
     }
 
     @Test("Before it has joined, a node takes no writes")

@@ -22,14 +22,14 @@ struct RequestGateTests {
         _ = gate.obstacle(byteCount: 1 << 20, at: now)
         let charge = gate.charge(byteCount: 1 << 20, at: now)
         let lane = try #require(gate.obstacle(byteCount: 5_000, at: now))
-        var order = ""
-        for _ in 0..<2 { gate.wait(in: lane) { order += "-" } }
-        for _ in 0..<70 { gate.wait(in: lane, isUrgent: true) { order += "u" } }
+        var forwarded = ""
+        for _ in 0..<2 { gate.wait(in: lane) { forwarded += "-" } }
+        for _ in 0..<70 { gate.wait(in: lane, isUrgent: true) { forwarded += "u" } }
 
         gate.release(charge, with: .missing, at: now)
 
         #expect(gate.serve(at: now, clock: { now }) == nil)
-        #expect(order.split(separator: "-", omittingEmptySubsequences: false).map(\.count) == [64, 6, 0])
+        #expect(forwarded.split(separator: "-", omittingEmptySubsequences: false).map(\.count) == [64, 6, 0])
     }
 
     @Test("Costly turns leave the thread time for others")

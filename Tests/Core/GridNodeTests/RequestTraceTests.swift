@@ -24,7 +24,7 @@ struct RequestTraceTests {
     }
 
     @Test("An owner that asks others in turn tells them, too")
-    func decision() throws {
+    func operation() throws {
         let cluster = PlaneCluster()
         let key = cluster.key(ownedBy: [1, 2])
         let update = EntryUpdate(key: key, condition: .ifAbsent, value: .store(bytes("value")))

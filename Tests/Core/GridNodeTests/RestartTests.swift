@@ -54,8 +54,8 @@ struct RestartTests {
         var slots = SlotSet()
         for outbox in numbers.compactMap({ replica.ownership.outbox(of: identity($0).node) }) {
             while let batch = outbox.beginComparison(at: moment(second).instant) {
-                if batch.reason == .handOver { slots.formUnion(batch.slots) }
-                outbox.finishComparison(ofEmpty: batch.slots, isHandOver: false)
+                if batch.reason == .handoff { slots.formUnion(batch.slots) }
+                outbox.finishComparison(ofEmpty: batch.slots, isHandoff: false)
             }
         }
         return slots

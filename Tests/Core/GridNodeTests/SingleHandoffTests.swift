@@ -8,7 +8,7 @@ import Testing
 
 @Suite("A long handoff sends each slot once")
 struct SingleHandoffTests {
-    private let cluster = PlaneCluster(3, replicaCount: 3) { $0.handOverBytesPerSecond = 1 << 20 }
+    private let cluster = PlaneCluster(3, replicaCount: 3) { $0.handoffBytesPerSecond = 1 << 20 }
     private let slot = KeySlot(of: bytes("{t}").span)
 
     /// Member 0 begins to send member 1 a slot that takes about five seconds.
@@ -18,7 +18,7 @@ struct SingleHandoffTests {
         cluster.replicas[1].slots.unsettle(SlotSet([slot]))
         cluster.warmUp()
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
-        _ = outbox.enqueue(SlotSet([slot]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([slot]), for: .handoff)
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         return outbox
     }
@@ -31,7 +31,7 @@ struct SingleHandoffTests {
         _ = try beginHandoff()
         cluster.wire.advance(by: .seconds(3))
 
-        _ = second.enqueue(SlotSet([slot]), for: .laterHandOver)
+        _ = second.enqueue(SlotSet([slot]), for: .laterHandoff)
         cluster.wire.run(2) { $0.outboxWoke(second, at: $1, into: &$2) }
         cluster.wire.advance(by: .seconds(1))
         #expect(second.hasDelivered(before: second.mark) == isLeaving)
@@ -42,13 +42,13 @@ struct SingleHandoffTests {
 
     @Test("The cleanup of the sender waits until it is over")
     func cleanup() throws {
-        var disposal = Disposal(upkeep: cluster.replicas[0].upkeep)
+        var slotCleanup = SlotCleanup(upkeep: cluster.replicas[0].upkeep)
         let outbox = try beginHandoff()
 
         cluster.wire.advance(by: .seconds(2))
-        let waitsMeanwhile = disposal.awaitsHandoff(through: [outbox], at: .zero)
+        let waitsMeanwhile = slotCleanup.awaitsHandoff(through: [outbox], at: .zero)
         cluster.wire.advance(by: .seconds(8))
-        let waitsAfterwards = disposal.awaitsHandoff(through: [outbox], at: .zero)
+        let waitsAfterwards = slotCleanup.awaitsHandoff(through: [outbox], at: .zero)
 
         #expect(waitsMeanwhile && !waitsAfterwards)
     }

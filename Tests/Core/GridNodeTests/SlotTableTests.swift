@@ -38,7 +38,7 @@ struct SlotTableTests {
         replica.slots.publish(small)
 
         #expect(replica.slots.state(of: try lostSlot()) == .syncing)
-        #expect(replica.slots.settledCount == large.localSlots.count)
+        #expect(replica.slots.syncedCount == large.localSlots.count)
         #expect(replica.slots.drainingSlots == SlotSet())
     }
 
@@ -71,7 +71,7 @@ struct SlotTableTests {
             return replica.slots.lifecycle
         }
 
-        #expect(stages == [.handingOver, .closing, .stopped])
+        #expect(stages == [.handingOff, .closing, .stopped])
     }
 
     @Test(

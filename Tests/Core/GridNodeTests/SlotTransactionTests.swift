@@ -92,7 +92,7 @@ struct SlotTransactionTests {
 
     @Test("An owner that is not settled asks the others about every key first")
     func unsettledOwner() {
-        let cluster = PlaneCluster(isSettled: false)
+        let cluster = PlaneCluster(isSynced: false)
         let tag = cluster.key(ownedBy: [1, 0])
         let (a, b) = (key("a", in: tag), key("b", in: tag))
         cluster.plant("1", a, at: 0)
@@ -158,7 +158,7 @@ struct SlotTransactionTests {
 
     @Test("An owner that is not settled asks the owners of each slot about its keys")
     func unsettledSlots() {
-        let cluster = PlaneCluster(isSettled: false)
+        let cluster = PlaneCluster(isSynced: false)
         let (a, b) = (cluster.key(ownedBy: [1, 0], "a"), cluster.key(ownedBy: [1, 2], "b"))
         cluster.plant("1", a, at: 0)
         cluster.plant("2", b, at: 2)
@@ -181,7 +181,7 @@ struct SlotTransactionTests {
         let transaction = SlotTransaction(steps: steps)
         let answer = cluster.ask(.transaction(transaction, concern: .one), at: 1)
         let limited = try? TransactionExecutor(
-            replica: cluster.replicas[1], authority: .unordered, wall: cluster.wire.moment(of: 1).wall,
+            replica: cluster.replicas[1], executionGuard: .unordered, wall: cluster.wire.moment(of: 1).wall,
             maximumAnswerByteCount: 16 << 20
         ).execute(transaction).get()
 

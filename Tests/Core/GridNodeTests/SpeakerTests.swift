@@ -48,7 +48,7 @@ struct SpeakerTests {
             let clock = HybridTimestamp(wall: cluster.wire.moment(of: speaker).wall, counter: 0)
             tell(0, in: cluster, by: speaker, kind: Node.MessageKind.membership, inDatagram: inDatagram) {
                 $0.write(clock.packed)
-                $0.write(Lineage().summary)
+                $0.write(PartitionHistory().summary)
                 $0.writeBytes(farewell.span)
             }
             #expect(refusedCount() == 1)

@@ -63,7 +63,7 @@ struct StallTests {
         _ = try #require(cluster.replicas[1].ownership.outboxes[0]).enqueue(
             key.span, in: KeySlot(of: key.span))
         cluster.evict(key, at: 1)
-        cluster.replicas[0].primacy.doubt(nil, at: cluster.replicas[0].clock.latest)
+        cluster.replicas[0].primaryState.doubt(nil, at: cluster.replicas[0].clock.latest)
 
         cluster.wait(for: incrementing(key), at: 0)
 

@@ -118,7 +118,7 @@ struct StandInTests {
         cluster.wire.stations[0].isDeaf = true
         cluster.wait(for: incrementing(key), at: 2)
         cluster.wire.undeafen(0)
-        #expect(!cluster.replicas[0].primacy.confirmed.contains(KeySlot(of: key.span)))
+        #expect(!cluster.replicas[0].primaryState.confirmed.contains(KeySlot(of: key.span)))
 
         cluster.wait(for: incrementing(key), at: 0)
 

@@ -19,7 +19,8 @@ struct SuspendTests {
             until: Moment(instant: end.instant + .milliseconds(300), wall: end.wall + .seconds(3_600)))
 
         _ = source.receive(
-            NewsMessage(news: [], position: .init(stream: 1, number: 1), leaseEnd: end.instant),
+            InvalidationMessage(
+                invalidations: [], position: .init(stream: 1, number: 1), leaseEnd: end.instant),
             at: before.instant + .milliseconds(300))
 
         #expect(source.wallEnd == end.wall)
@@ -40,7 +41,8 @@ struct SuspendTests {
             replica.clock.stamp(at: after.wall).wall == (isReported ? after.wall : before.wall + .seconds(1)))
         #expect(replica.time.continuousTime(at: .zero) == .zero + .seconds(isReported ? 3_600 : 0))
         #expect(
-            replica.primacy.confirmed.contains(KeySlot(of: cluster.key(ownedBy: [0, 1]).span)) != isReported)
+            replica.primaryState.confirmed.contains(KeySlot(of: cluster.key(ownedBy: [0, 1]).span))
+                != isReported)
     }
 
     @Test("It notices the stall although its clock was set back before")

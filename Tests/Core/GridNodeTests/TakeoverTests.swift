@@ -31,7 +31,7 @@ struct TakeoverTests {
             cluster.settle(number)
         }
         cluster.replicas[3].slots.unsettle(.all)
-        cluster.replicas[3].primacy.doubt(nil, at: .zero)
+        cluster.replicas[3].primaryState.doubt(nil, at: .zero)
         for value in ["0", "1"] { _ = cluster.write(value, key, at: 0) }
     }
 
@@ -72,8 +72,8 @@ struct TakeoverTests {
     @Test(
         "No increment is lost, in whichever order the members hear of it",
         arguments: [[0, 1, 2], [2, 1, 0], [1, 0, 2]])
-    func increments(order: [Int]) {
-        for number in order {
+    func increments(forwarded: [Int]) {
+        for number in forwarded {
             for entry in 0..<4 { #expect(cluster.wait(for: incrementing(key), at: entry)?.answer == applied) }
             cluster.place(number, on: 4)
         }
@@ -94,12 +94,12 @@ struct TakeoverTests {
         _ = outbox.enqueue(key.span, in: slot)
 
         cluster.wait(for: incrementing(key), at: 3)
-        #expect(!cluster.replicas[3].primacy.confirmed.contains(slot))
+        #expect(!cluster.replicas[3].primaryState.confirmed.contains(slot))
 
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         cluster.wire.advance(by: .seconds(1))
         for _ in 0..<2 { cluster.wait(for: incrementing(key), at: 3) }
-        #expect(cluster.replicas[3].primacy.confirmed.contains(slot))
+        #expect(cluster.replicas[3].primaryState.confirmed.contains(slot))
         #expect(cluster.held(key, at: 3) == "4")
     }
 
@@ -140,7 +140,7 @@ struct TakeoverTests {
 
     @Test("When two members go on claiming the slot, a write is made after half of its time")
     func lastingDispute() throws {
-        cluster.replicas[0].primacy.doubt(nil, at: HybridTimestamp(packed: .max))
+        cluster.replicas[0].primaryState.doubt(nil, at: HybridTimestamp(packed: .max))
 
         let result = try #require(cluster.wait(for: incrementing(key), at: 3))
 

@@ -99,7 +99,8 @@ struct ThreadOrderTests {
 
         let tornCount = await failureCount { _ in
             let executor = TransactionExecutor(
-                replica: replica, authority: Authority(), wall: wall, maximumAnswerByteCount: 1 << 20)
+                replica: replica, executionGuard: ExecutionGuard(), wall: wall,
+                maximumAnswerByteCount: 1 << 20)
             replica.apply(write)
             return (try? executor.execute(reads).get().answers).map { Set($0).count == 1 } ?? false
         } beside: {
@@ -113,14 +114,14 @@ struct ThreadOrderTests {
     @Test("A watch finds either a version or the stamp of an absence, whatever happens to the key meanwhile")
     func watchBesideDelete() async {
         let (replica, key) = (replica, key)
-        var order = Order(
+        var forwarded = ForwardedRequest(
             .read(key: key, isThorough: true), .one, for: .user(OperationID(rawValue: 0)), tracedBy: nil,
             timeout: .seconds(1), at: .zero)
-        order.terms.watches = true
+        forwarded.options.watches = true
 
-        let blindCount = await failureCount { [order] _ in
-            let outcome = try? OrderExecutor(replica: replica).execute(
-                order, after: nil, at: Moment(instant: .zero, wall: wall))
+        let blindCount = await failureCount { [forwarded] _ in
+            let outcome = try? ForwardedRequestExecutor(replica: replica).execute(
+                forwarded, after: nil, at: Moment(instant: .zero, wall: wall))
             guard case .read(.read(let form, _, let absentSince, _))? = outcome else { return true }
             return (absentSince == nil) == (form?.metadata.isTombstone == false)
         } beside: {

@@ -136,8 +136,8 @@ struct VisibilityTests {
         let next = hub.nextQuestion(at: cluster.wire.moment(of: 1).wall)
         let question = try #require(next)
 
-        let survey = cluster.wire.run(1) { $0.begin(.changes(question), at: $1, into: &$2) }
-        wait(in: cluster) { cluster.surveyed[1]?[survey] != nil }
+        let clusterQuery = cluster.wire.run(1) { $0.begin(.changes(question), at: $1, into: &$2) }
+        wait(in: cluster) { cluster.completedQueries[1]?[clusterQuery] != nil }
 
         #expect(cluster.read(key, at: 1) == "new")
     }
@@ -162,7 +162,7 @@ struct VisibilityTests {
     }
 
     @Test("Messages that wait keep their order, and ask their sender to wait beyond a mebibyte")
-    func order() {
+    func forwarded() {
         let (cluster, _) = lazyCluster()
         let subscribers = Subscribers(in: cluster)
         cluster.wire.stations[1].isDeaf = true

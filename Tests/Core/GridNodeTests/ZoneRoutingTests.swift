@@ -219,7 +219,7 @@ struct ZoneRoutingTests {
     func unconfirmedPrimary() {
         let key = cluster.key(ownedBy: [3, 0, 1])
         #expect(cluster.write("value", key, at: 5) == applied)
-        cluster.replicas[3].primacy.doubt(nil, at: HybridTimestamp(packed: .max))
+        cluster.replicas[3].primaryState.doubt(nil, at: HybridTimestamp(packed: .max))
         for far in 0..<3 { cluster.wire.stations[far].isDeaf = true }
 
         let delete = EntryUpdate(key: key, condition: .ifPresent, value: .delete)

@@ -129,7 +129,7 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
     ]
 
     static let readAnswers: [ReplicaAnswer] = [
-        .nothing(isSettled: false), .nothing(isSettled: true),
+        .nothing(isSynced: false), .nothing(isSynced: true),
         .held(StoredForm(metadata: expiring, bytes: bytes("stored"))),
         .held(StoredForm(metadata: .tombstone(version: version(1)), bytes: [])),
     ]
@@ -202,7 +202,8 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
                 pattern: GlobPattern(bytes("user:*")))),
         .list(
             KeyListQuestion(placement: 1, part: .all, isThorough: false, place: 0, limit: 1, pattern: nil)),
-        .count, .draw(.max), .clientAddress, .custody, .keyEvents(StampedSetting(stamp: .max, value: 0x1040)),
+        .count, .draw(.max), .clientAddress, .syncStatus,
+        .keyEvents(StampedSetting(stamp: .max, value: 0x1040)),
     ]
 
     static let memberAnswers: [MemberAnswer] = {
@@ -219,10 +220,10 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
             .listed(page), .listed(KeyPage(isComplete: false)), .counted(1 << 40), .drawn(nil), .drawn([7]),
             .serves(nil), .adopted,
             .serves(NodeAddress("10.0.0.1:6379")),
-            .owns(Custody(placement: .max, ownedSlotCount: 16_384, settledSlotCount: 3)),
+            .owns(SyncStatus(placement: .max, ownedSlotCount: 16_384, settledSlotCount: 3)),
             .owns(
-                Custody(
-                    placement: 1, ownedSlotCount: 0, settledSlotCount: 0, wasSettled: false, isLeaving: true,
+                SyncStatus(
+                    placement: 1, ownedSlotCount: 0, settledSlotCount: 0, wasSynced: false, isLeaving: true,
                     expectsChange: true)),
         ]
     }()

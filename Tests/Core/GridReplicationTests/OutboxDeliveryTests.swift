@@ -48,14 +48,14 @@ struct OutboxDeliveryTests {
     }
 
     @Test("A slot that is handed over is delivered when the new owner knows that it has all of it")
-    func handOver() throws {
+    func handoff() throws {
         try store.put(bytes("1"), a, version(1))
-        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handoff)
         let mark = outbox.mark
 
-        #expect(outbox.beginComparison()?.reason == .handOver)
+        #expect(outbox.beginComparison()?.reason == .handoff)
         #expect(!outbox.hasDelivered(before: mark))
-        outbox.finishComparison(of: commonSlot, isHandOver: true, lacking: .nothing)
+        outbox.finishComparison(of: commonSlot, isHandoff: true, lacking: .nothing)
         #expect(!outbox.hasDelivered(before: mark))
         #expect(try outbox.takeBatch(1, from: store)?.completeSlots == [commonSlot])
         #expect(!outbox.hasDelivered(before: mark))
@@ -69,15 +69,15 @@ struct OutboxDeliveryTests {
         arguments: 0...2)
     func cancelled(stepCount: Int) throws {
         try store.put(bytes("1"), a, version(1))
-        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handoff)
         if stepCount > 0 { _ = outbox.beginComparison() }
-        if stepCount == 2 { outbox.finishComparison(of: commonSlot, isHandOver: true, lacking: .everything) }
+        if stepCount == 2 { outbox.finishComparison(of: commonSlot, isHandoff: true, lacking: .everything) }
 
-        outbox.cancelHandOvers()
-        if stepCount == 1 { outbox.finishComparison(of: commonSlot, isHandOver: true, lacking: .everything) }
+        outbox.cancelHandoffs()
+        if stepCount == 1 { outbox.finishComparison(of: commonSlot, isHandoff: true, lacking: .everything) }
 
         #expect(outbox.hasDelivered(before: outbox.mark))
-        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handoff)
         #expect(try outbox.takeBatch(1, from: store)?.keys == [a])
     }
 
@@ -85,10 +85,10 @@ struct OutboxDeliveryTests {
     func partlyCancelled() throws {
         try store.put(bytes("1"), a, version(1))
         let other = KeySlot(index: commonSlot.index ^ 1)
-        _ = outbox.enqueue(SlotSet([commonSlot, other]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([commonSlot, other]), for: .handoff)
         _ = outbox.beginComparison()
 
-        outbox.cancelHandOvers(except: SlotSet([commonSlot]))
+        outbox.cancelHandoffs(except: SlotSet([commonSlot]))
         outbox.abandonComparison()
 
         #expect(outbox.beginComparison()?.slots == SlotSet([commonSlot]))
@@ -96,16 +96,16 @@ struct OutboxDeliveryTests {
 
     @Test("The news that a new owner has all of some slots is told again when it was lost")
     func lostNews() throws {
-        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handoff)
         let empty = try #require(outbox.beginComparison()).slots
-        outbox.finishComparison(ofEmpty: empty, isHandOver: true)
+        outbox.finishComparison(ofEmpty: empty, isHandoff: true)
         #expect(try outbox.takeBatch(1, from: store)?.completeSlots == [commonSlot])
 
         outbox.retry(1)
 
         let again = try #require(outbox.beginComparison())
         #expect(again.slots == empty)
-        #expect(again.reason == .handOver)
+        #expect(again.reason == .handoff)
     }
 
     @Test("The lag of a batch is the time since its oldest change was accepted")
@@ -128,7 +128,7 @@ struct OutboxDeliveryTests {
     @Test("What is sent because a slot was handed over, or sent again, has no lag, however old it is")
     func oldEntries() throws {
         try store.put(bytes("1"), a, version(1))
-        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)
+        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handoff)
         #expect(try outbox.takeBatch(1, from: store)?.keys == [a])
         outbox.confirm(1, at: start + .seconds(1_000))
         _ = outbox.enqueue(a.span, in: commonSlot, isRepetition: true)

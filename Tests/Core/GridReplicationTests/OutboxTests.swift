@@ -267,7 +267,7 @@ struct OutboxTests {
         let keys = (0..<300).map { bytes("{t}\($0)") }
         for key in keys { try store.put([UInt8](repeating: 1, count: 50), key, version(1)) }
         let outbox = makeOutbox()
-        _ = outbox.enqueue(wholeSlot, for: .handOver)
+        _ = outbox.enqueue(wholeSlot, for: .handoff)
 
         var batches: [SentBatch] = []
         while let batch = try outbox.takeBatch(UInt64(batches.count), from: store, byteLimit: 4_000) {
@@ -279,8 +279,8 @@ struct OutboxTests {
         #expect(batches.last?.completeSlots == [slotOfAll])
         #expect(Set(batches.flatMap(\.keys)) == Set(keys))
 
-        _ = outbox.enqueue(wholeSlot, for: .handOver)
-        #expect(try outbox.takeBatch(99, from: store, isSettled: false)?.completeSlots == [])
+        _ = outbox.enqueue(wholeSlot, for: .handoff)
+        #expect(try outbox.takeBatch(99, from: store, isSynced: false)?.completeSlots == [])
     }
 
     @Test("An empty slot is reported complete by a batch without entries")
@@ -288,7 +288,7 @@ struct OutboxTests {
         let outbox = makeOutbox()
         var slots = SlotSet()
         for index in 0..<5_000 { slots.insert(KeySlot(index: UInt16(index))) }
-        _ = outbox.enqueue(slots, for: .handOver)
+        _ = outbox.enqueue(slots, for: .handoff)
 
         var complete: [KeySlot] = []
         var number: UInt64 = 0
@@ -311,13 +311,13 @@ struct OutboxTests {
 
         _ = outbox.enqueue(wholeSlot, for: .repair)
         let repair = try outbox.takeBatch(1, from: store, lacking: lacking)
-        _ = outbox.enqueue(wholeSlot, for: .handOver)
-        let handOver = try outbox.takeBatch(2, from: store, lacking: lacking)
+        _ = outbox.enqueue(wholeSlot, for: .handoff)
+        let handoff = try outbox.takeBatch(2, from: store, lacking: lacking)
 
         #expect(repair?.keys == [a])
         #expect(repair?.completeSlots == [])
-        #expect(handOver?.keys == [a])
-        #expect(handOver?.completeSlots == [slotOfAll])
+        #expect(handoff?.keys == [a])
+        #expect(handoff?.completeSlots == [slotOfAll])
     }
 
     @Test("A slot waits until it has been compared, and is forgotten when the owner lacks nothing of it")
@@ -350,15 +350,15 @@ struct OutboxTests {
     }
 
     @Test("What others hand over is compared when this node has sent what it hands over itself")
-    func laterHandOvers() throws {
+    func laterHandoffs() throws {
         try store.put(bytes("1"), a, version(1))
         let outbox = makeOutbox()
         let other = SlotSet([KeySlot(index: slotOfAll.index ^ 1)])
-        _ = outbox.enqueue(other, for: .laterHandOver)
-        _ = outbox.enqueue(wholeSlot, for: .handOver)
+        _ = outbox.enqueue(other, for: .laterHandoff)
+        _ = outbox.enqueue(wholeSlot, for: .handoff)
 
         #expect(outbox.beginComparison()?.slots == wholeSlot)
-        outbox.finishComparison(of: slotOfAll, isHandOver: true, lacking: .everything)
+        outbox.finishComparison(of: slotOfAll, isHandoff: true, lacking: .everything)
         #expect(outbox.beginComparison() == nil)
         _ = try outbox.takeBatch(1, from: store, lacking: .nothing)
         #expect(outbox.beginComparison() == nil)
@@ -371,7 +371,7 @@ struct OutboxTests {
         let keys = (0..<300).map { bytes("{t}\($0)") }
         for key in keys { try store.put([UInt8](repeating: 1, count: 50), key, version(1)) }
         let outbox = makeOutbox()
-        _ = outbox.enqueue(wholeSlot, for: .handOver)
+        _ = outbox.enqueue(wholeSlot, for: .handoff)
         _ = try outbox.takeBatch(1, from: store, byteLimit: 4_000)
         _ = try outbox.takeBatch(2, from: store, byteLimit: 4_000)
 
@@ -389,7 +389,7 @@ struct OutboxTests {
             try store.put([UInt8](repeating: 1, count: 100_000), bytes("{t}\(index)"), version(1))
         }
         let outbox = makeOutbox()
-        _ = outbox.enqueue(wholeSlot, for: .handOver)
+        _ = outbox.enqueue(wholeSlot, for: .handoff)
 
         var received: [[UInt8]] = []
         var largest = 0
@@ -427,7 +427,7 @@ struct OutboxTests {
     @Test("Nothing is enqueued for an empty set of slots")
     func noSlots() {
         let outbox = makeOutbox()
-        #expect(outbox.enqueue(SlotSet(), for: .handOver) == .queued)
+        #expect(outbox.enqueue(SlotSet(), for: .handoff) == .queued)
         #expect(outbox.isEmpty)
     }
 }

@@ -27,7 +27,7 @@ struct ReadOperationTests {
         var read = ReadOperation(required: 3, owners: [4, 5, 6], others: [])
 
         #expect(read.start() == .ask([4, 5, 6]))
-        #expect(read.receive(.nothing(isSettled: true), from: 6) == .wait)
+        #expect(read.receive(.nothing(isSynced: true), from: 6) == .wait)
         #expect(read.receive(.held(form(3)), from: 4) == .wait)
         #expect(
             read.receive(.held(form(3)), from: 5) == .finished(.newest(form(3), stale: [6])))
@@ -39,7 +39,7 @@ struct ReadOperationTests {
 
         #expect(read.start() == .ask([5]))
         #expect(
-            read.receive(.nothing(isSettled: false), from: 5) == .finished(.newest(form(9), stale: [5])))
+            read.receive(.nothing(isSynced: false), from: 5) == .finished(.newest(form(9), stale: [5])))
     }
 
     @Test("What this node holds without being an owner is looked at when unsettled owners know nothing")
@@ -47,11 +47,11 @@ struct ReadOperationTests {
         var read = ReadOperation(required: 1, owners: [4], others: [9], leftover: form(7))
         #expect(read.start() == .ask([4]))
         #expect(
-            read.receive(.nothing(isSettled: false), from: 4) == .finished(.newest(form(7), stale: [4])))
+            read.receive(.nothing(isSynced: false), from: 4) == .finished(.newest(form(7), stale: [4])))
 
         var settled = ReadOperation(required: 1, owners: [4], others: [9], leftover: form(7))
         #expect(settled.start() == .ask([4]))
-        #expect(settled.receive(.nothing(isSettled: true), from: 4) == .finished(.nothing))
+        #expect(settled.receive(.nothing(isSynced: true), from: 4) == .finished(.nothing))
     }
 
     @Test("With a floor, the other owners are asked until one holds a version that is new enough")
@@ -71,7 +71,7 @@ struct ReadOperationTests {
         var read = ReadOperation(required: 1, floor: version(5), owners: [4, 5], others: [])
 
         #expect(read.start() == .ask([4]))
-        #expect(read.receive(.nothing(isSettled: true), from: 4) == .ask([5]))
+        #expect(read.receive(.nothing(isSynced: true), from: 4) == .ask([5]))
         #expect(read.receive(.held(form(4)), from: 5) == .finished(.outdated))
     }
 
@@ -99,7 +99,7 @@ struct ReadOperationTests {
         var read = ReadOperation(required: 3, owners: [4, 5, 6], others: [9])
 
         #expect(read.start() == .ask([4, 5, 6]))
-        #expect(read.receive(.nothing(isSettled: true), from: 4) == .wait)
+        #expect(read.receive(.nothing(isSynced: true), from: 4) == .wait)
         #expect(read.fail(6) == .wait)
         #expect(
             read.receive(.held(form(1)), from: 5)
@@ -111,7 +111,7 @@ struct ReadOperationTests {
         var read = ReadOperation(required: 1, owners: [4, 5], others: [7])
 
         #expect(read.start() == .ask([4]))
-        #expect(read.receive(.nothing(isSettled: true), from: 4) == .finished(.nothing))
+        #expect(read.receive(.nothing(isSynced: true), from: 4) == .finished(.nothing))
     }
 
     @Test("Unsettled owners are no miss: the other owners and then the other members are asked, one by one")
@@ -119,8 +119,8 @@ struct ReadOperationTests {
         var read = ReadOperation(required: 1, owners: [4, 5], others: [7, 8])
 
         #expect(read.start() == .ask([4]))
-        #expect(read.receive(.nothing(isSettled: false), from: 4) == .ask([5]))
-        #expect(read.receive(.nothing(isSettled: false), from: 5) == .ask([7]))
+        #expect(read.receive(.nothing(isSynced: false), from: 4) == .ask([5]))
+        #expect(read.receive(.nothing(isSynced: false), from: 5) == .ask([7]))
         #expect(
             read.receive(.held(form(1)), from: 7) == .finished(.newest(form(1), stale: [4, 5])))
     }
@@ -130,8 +130,8 @@ struct ReadOperationTests {
         var read = ReadOperation(required: 1, owners: [4], others: [7])
 
         #expect(read.start() == .ask([4]))
-        #expect(read.receive(.nothing(isSettled: false), from: 4) == .ask([7]))
-        #expect(read.receive(.nothing(isSettled: false), from: 7) == .finished(.nothing))
+        #expect(read.receive(.nothing(isSynced: false), from: 4) == .ask([7]))
+        #expect(read.receive(.nothing(isSynced: false), from: 7) == .finished(.nothing))
     }
 
     @Test("When one who may know cannot be reached, it is an error and not a miss")
@@ -139,7 +139,7 @@ struct ReadOperationTests {
         var read = ReadOperation(required: 1, owners: [4], others: [7])
 
         #expect(read.start() == .ask([4]))
-        #expect(read.receive(.nothing(isSettled: false), from: 4) == .ask([7]))
+        #expect(read.receive(.nothing(isSynced: false), from: 4) == .ask([7]))
         #expect(read.fail(7) == .finished(.unreachable(answered: 1, required: 2, nodes: [7])))
     }
 
@@ -149,9 +149,9 @@ struct ReadOperationTests {
 
         #expect(read.start() == .ask([4]))
         #expect(read.fail(4) == .ask([5]))
-        #expect(read.receive(.nothing(isSettled: false), from: 5) == .ask([7]))
+        #expect(read.receive(.nothing(isSynced: false), from: 5) == .ask([7]))
         #expect(
-            read.receive(.nothing(isSettled: false), from: 7)
+            read.receive(.nothing(isSynced: false), from: 7)
                 == .finished(.unreachable(answered: 2, required: 3, nodes: [4])))
     }
 
@@ -181,8 +181,8 @@ struct ReadOperationTests {
 
         #expect(read.start() == .ask([4]))
         #expect(read.hedge() == .ask([5]))
-        #expect(read.receive(.nothing(isSettled: false), from: 4) == .wait)
-        #expect(read.receive(.nothing(isSettled: true), from: 5) == .finished(.nothing))
+        #expect(read.receive(.nothing(isSynced: false), from: 4) == .wait)
+        #expect(read.receive(.nothing(isSynced: true), from: 5) == .finished(.nothing))
     }
 
     @Test("A second answer, an answer after a failure and one of a node that was not asked count for nothing")
@@ -216,7 +216,7 @@ struct ReadOperationTests {
         var read = ReadOperation(required: 2, demandsOwners: true, owners: [4, 5], others: [])
 
         #expect(read.start() == .ask([4, 5]))
-        #expect(read.receive(.nothing(isSettled: false), from: 4, isOwner: false) == .wait)
+        #expect(read.receive(.nothing(isSynced: false), from: 4, isOwner: false) == .wait)
         #expect(read.receive(.held(form(1)), from: 5) == .wait)
         #expect(read.hasStrangers)
         #expect(read.progress.silent == [4])
@@ -238,7 +238,7 @@ struct ReadOperationTests {
     func progress() {
         var read = ReadOperation(required: 3, owners: [4, 5, 6], others: [])
         _ = read.start()
-        _ = read.receive(.nothing(isSettled: true), from: 5)
+        _ = read.receive(.nothing(isSynced: true), from: 5)
         _ = read.fail(4)
 
         #expect(read.progress.answered == 1)
@@ -250,7 +250,7 @@ struct ReadOperationTests {
     func progressAmongFormerOwners() {
         var read = ReadOperation(required: 1, owners: [4], others: [7])
         _ = read.start()
-        _ = read.receive(.nothing(isSettled: false), from: 4)
+        _ = read.receive(.nothing(isSynced: false), from: 4)
 
         #expect(read.progress == (answered: 1, required: 2, silent: [7]))
     }
@@ -271,10 +271,10 @@ struct ReadOperationTests {
         var read = ReadOperation(required: 1, owners: [4], others: [7, 8, 9])
         _ = (read.start(), read.hedge())
 
-        #expect(read.receive(.nothing(isSettled: false), from: 4) == .ask([7, 8, 9]))
+        #expect(read.receive(.nothing(isSynced: false), from: 4) == .ask([7, 8, 9]))
         #expect(read.receive(.held(form(1)), from: 9) == .wait)
-        #expect(read.receive(.nothing(isSettled: false), from: 8) == .wait)
-        let end = read.receive(firstHolds ? .held(form(2)) : .nothing(isSettled: false), from: 7)
+        #expect(read.receive(.nothing(isSynced: false), from: 8) == .wait)
+        let end = read.receive(firstHolds ? .held(form(2)) : .nothing(isSynced: false), from: 7)
 
         #expect(
             end == .finished(firstHolds ? .newest(form(2), stale: [4]) : .newest(form(1), stale: [4, 7, 8])))

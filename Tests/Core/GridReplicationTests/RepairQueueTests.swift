@@ -34,7 +34,7 @@ struct RepairQueueTests {
     @Test("A handoff that is another member's does not keep repairs waiting")
     func later() {
         var queue = RepairQueue()
-        queue.insert(slots(1), for: .laterHandOver)
+        queue.insert(slots(1), for: .laterHandoff)
         queue.insert(slots(2), for: .repair)
 
         #expect(drain(&queue, isSending: true) == ["repair [2]"])
@@ -44,8 +44,8 @@ struct RepairQueueTests {
     @Test("A slot that is handed over is not compared again for a lesser doubt")
     func once() {
         var queue = RepairQueue()
-        queue.insert(slots(1), for: .handOver)
-        queue.insert(slots(1, 2), for: .laterHandOver)
+        queue.insert(slots(1), for: .handoff)
+        queue.insert(slots(1, 2), for: .laterHandoff)
         queue.insert(slots(1, 2, 3), for: .doubt)
 
         #expect(drain(&queue) == ["handOver [1]", "handOver [2]", "doubt [3]"])

@@ -61,19 +61,19 @@ extension Outbox {
     ///
     /// `lacking`: what the owner is found to lack of the slots that wait to be compared.
     func takeBatch(
-        _ number: UInt64, from store: ShardedStore, byteLimit: Int = 1 << 20, isSettled: Bool = true,
+        _ number: UInt64, from store: ShardedStore, byteLimit: Int = 1 << 20, isSynced: Bool = true,
         lacking: SlotSelection = .everything
     ) throws -> SentBatch? {
         while let batch = beginComparison() {
             for slot in batch.slots.sorted {
-                finishComparison(of: slot, isHandOver: batch.reason == .handOver, lacking: lacking)
+                finishComparison(of: slot, isHandoff: batch.reason == .handoff, lacking: lacking)
             }
         }
         var writer = WireWriter()
         guard
             writeBatch(
                 number, from: store, byteLimit: byteLimit, into: &writer,
-                settled: { isSettled ? $0 : SlotSet() }) != nil
+                synced: { isSynced ? $0 : SlotSet() }) != nil
         else { return nil }
         let written = writer.takeBytes()
         var reader = WireReader(written.span)

@@ -27,11 +27,11 @@ struct SlotComparisonTests {
     }
 
     private func compare(
-        _ own: Copy, with other: Copy, isHandOver: Bool = false, lostAt: HybridTimestamp = .zero
+        _ own: Copy, with other: Copy, isHandoff: Bool = false, lostAt: HybridTimestamp = .zero
     ) -> SlotDifference? {
         var comparison =
-            isHandOver
-            ? SlotComparison(of: slot, digest: 1, isHandOver: true, lostAt: lostAt)
+            isHandoff
+            ? SlotComparison(of: slot, digest: 1, isHandoff: true, lostAt: lostAt)
             : SlotComparison(repairing: slot)
         for _ in 0..<1_000 {
             let answer = other.answer(to: comparison.ask(firstSymbolCount: 4))
@@ -71,11 +71,11 @@ struct SlotComparisonTests {
     }
 
     @Test("A new owner gets everything")
-    func handOver() {
+    func handoff() {
         let own = Copy(versions: (1...50).map { held($0, 10) })
 
-        let empty = compare(own, with: Copy(versions: []), isHandOver: true)
-        let almost = compare(own, with: Copy(versions: Array(own.versions.dropLast())), isHandOver: true)
+        let empty = compare(own, with: Copy(versions: []), isHandoff: true)
+        let almost = compare(own, with: Copy(versions: Array(own.versions.dropLast())), isHandoff: true)
 
         #expect(empty?.toSend == .everything)
         #expect(almost?.toSend == SlotSelection([held(50, 10)]))
@@ -90,11 +90,11 @@ struct SlotComparisonTests {
 
         for held in [[], Array(own.versions.prefix(20))] {
             let other = Copy(versions: held, evictedStamp: 99)
-            let difference = compare(own, with: other, isHandOver: true, lostAt: lostAt)
+            let difference = compare(own, with: other, isHandoff: true, lostAt: lostAt)
             #expect(difference?.toSend == SlotSelection([self.held(51, 60), self.held(52, 100)]))
         }
         let newcomer = Copy(versions: [], evictedStamp: 99)
-        #expect(compare(own, with: newcomer, isHandOver: true)?.toSend == .everything)
+        #expect(compare(own, with: newcomer, isHandoff: true)?.toSend == .everything)
     }
 
     @Test("The difference of slots that have next to nothing in common is unknown, and not empty")
@@ -119,7 +119,7 @@ struct SlotComparisonTests {
         "A slot of which the new owner has next to nothing is sent without a listing, unless something was evicted here",
         arguments: [(64, 0, true), (63, 0, false), (64, 1, false)] as [(Int, UInt64, Bool)])
     func withoutListing(ownCount: Int, evictedStamp: UInt64, isSentWhole: Bool) {
-        var comparison = SlotComparison(of: slot, digest: 1, isHandOver: true)
+        var comparison = SlotComparison(of: slot, digest: 1, isHandoff: true)
         comparison.leastOwnCount = ownCount
 
         let difference = comparison.receive(
@@ -161,7 +161,7 @@ struct ReplicaComparisonTests {
         let digests = SlotDigests(sums: [UInt64](repeating: 1, count: KeySlot.count), evicting: SlotSet())
         var comparison = ReplicaComparison()
         comparison.begin(
-            comparing: slots, digests: digests, isHandOver: true,
+            comparing: slots, digests: digests, isHandoff: true,
             hottest: [3, 9, 1, 3].map { KeySlot(index: $0) })
 
         let order = comparison.ask().map(\.slot.index)

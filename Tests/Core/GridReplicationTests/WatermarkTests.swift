@@ -99,7 +99,7 @@ struct WatermarkTests {
         #expect(read(bytes) { reader throws(WireError) in try reader.readWatermark() } == .success(watermark))
         let node = NodeID(name: "n", epoch: 7)
         for answer in [
-            BoundedAnswer.complete(.held(form(1))), .complete(.nothing(isSettled: true)), .incomplete([node]),
+            BoundedAnswer.complete(.held(form(1))), .complete(.nothing(isSynced: true)), .incomplete([node]),
         ] {
             let bytes = write { $0.write(answer) }
             #expect(

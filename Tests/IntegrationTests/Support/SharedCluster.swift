@@ -31,14 +31,14 @@ struct SharedCluster: SuiteTrait, TestScoping {
         var nodes = [try node(0, joining: [])]
         let seed = try await nodes[0].peerAddress()
         nodes += try (1..<nodeCount).map { try node($0, joining: ["--seed-addrs", seed]) }
-        var isSettled = false
-        for _ in 0..<600 where !isSettled {
+        var isSynced = false
+        for _ in 0..<600 where !isSynced {
             try await Task.sleep(for: .milliseconds(100))
             var counts: [Int] = []
             for node in nodes { counts.append(try await settledSlotCount(at: node)) }
-            isSettled = !counts.contains(0) && counts.reduce(0, +) == 16_384 * copyCount
+            isSynced = !counts.contains(0) && counts.reduce(0, +) == 16_384 * copyCount
         }
-        try #require(isSettled, "the log is:\n\(nodes[0].log)")
+        try #require(isSynced, "the log is:\n\(nodes[0].log)")
         return nodes
     }
 

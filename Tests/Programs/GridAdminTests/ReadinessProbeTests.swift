@@ -40,19 +40,19 @@ struct ReadinessProbeTests {
 
     @Test("Members that start together do not wait for what nobody has")
     func newCluster() {
-        func custody(wasSettled: Bool) -> MemberCustody {
-            MemberCustody(
+        func syncStatus(wasSynced: Bool) -> MemberSyncStatus {
+            MemberSyncStatus(
                 node: NodeID(name: "a", epoch: 1),
-                custody: Custody(
-                    placement: 1, ownedSlotCount: 9, settledSlotCount: 0, wasSettled: wasSettled))
+                syncStatus: SyncStatus(
+                    placement: 1, ownedSlotCount: 9, settledSlotCount: 0, wasSynced: wasSynced))
         }
         let (probe, waiting) = (ReadinessProbe(), statistics(isReady: true, owned: 9, settled: 0))
 
         probe.note(nil)
-        probe.note([custody(wasSettled: false), custody(wasSettled: true)])
+        probe.note([syncStatus(wasSynced: false), syncStatus(wasSynced: true)])
         #expect(probe.obstacle(waiting) == "the node has synced 0 of its 9 slots")
 
-        probe.note([custody(wasSettled: false), custody(wasSettled: false)])
+        probe.note([syncStatus(wasSynced: false), syncStatus(wasSynced: false)])
         #expect(probe.obstacle(waiting) == nil)
     }
 

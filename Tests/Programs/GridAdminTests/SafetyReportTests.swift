@@ -57,37 +57,42 @@ struct SafetyReportTests {
         let cluster = try TestCluster(memberCount: 3, seed: 1)
         cluster.advance(by: .seconds(30))
         let members = cluster[0].cache.members
-        func custody(_ index: Int, _ change: (inout Custody) -> Void = { _ in }) -> MemberCustody {
-            var custody = Custody(placement: 7, ownedSlotCount: 9, settledSlotCount: 9)
-            change(&custody)
-            return MemberCustody(node: NodeID(name: members[index].name, epoch: 1), custody: custody)
+        func syncStatus(_ index: Int, _ change: (inout SyncStatus) -> Void = { _ in }) -> MemberSyncStatus {
+            var syncStatus = SyncStatus(placement: 7, ownedSlotCount: 9, settledSlotCount: 9)
+            change(&syncStatus)
+            return MemberSyncStatus(node: NodeID(name: members[index].name, epoch: 1), syncStatus: syncStatus)
         }
-        func obstacles(_ custodies: [MemberCustody]?) -> [String] {
-            SafetyReport(nodeName: members[0].name, members: members, custodies: custodies, replicaCount: 3)
-                .obstacles
+        func obstacles(_ syncStatuses: [MemberSyncStatus]?) -> [String] {
+            SafetyReport(
+                nodeName: members[0].name, members: members, syncStatuses: syncStatuses, replicaCount: 3
+            )
+            .obstacles
         }
 
-        #expect(obstacles([custody(0), custody(1), custody(2)]) == [])
+        #expect(obstacles([syncStatus(0), syncStatus(1), syncStatus(2)]) == [])
         #expect(obstacles(nil) == ["not all members replied; try again shortly"])
         #expect(
             obstacles([
-                custody(0), custody(1) { $0.settledSlotCount = 4 }, custody(2) { $0.isLeaving = true },
+                syncStatus(0), syncStatus(1) { $0.settledSlotCount = 4 },
+                syncStatus(2) { $0.isLeaving = true },
             ])
                 == [
                     "'\(members[1].name)' has synced 4 of its 9 slots", "'\(members[2].name)' is leaving",
                 ])
         #expect(
-            obstacles([custody(0), custody(1) { $0.lacksCopies = true }, custody(2) { $0.lacksRoom = true }])
+            obstacles([
+                syncStatus(0), syncStatus(1) { $0.lacksCopies = true }, syncStatus(2) { $0.lacksRoom = true },
+            ])
                 == [
                     "'\(members[1].name)' has refused replicas because it is out of memory",
                     "'\(members[2].name)' may not evict, and has no memory for its share of this node's keys",
                 ])
         #expect(
-            obstacles([custody(0), custody(1) { $0.hasOverflow = true }, custody(2)])
+            obstacles([syncStatus(0), syncStatus(1) { $0.hasOverflow = true }, syncStatus(2)])
                 == ["'\(members[1].name)' has writes that another owner has missed; try again shortly"])
-        for change in [{ $0.placement = 8 }, { $0.expectsChange = true }] as [(inout Custody) -> Void] {
+        for change in [{ $0.placement = 8 }, { $0.expectsChange = true }] as [(inout SyncStatus) -> Void] {
             #expect(
-                obstacles([custody(0), custody(1), custody(2, change)])
+                obstacles([syncStatus(0), syncStatus(1), syncStatus(2, change)])
                     == ["the members do not agree on the placement yet; try again shortly"])
         }
     }

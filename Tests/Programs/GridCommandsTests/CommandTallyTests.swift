@@ -178,10 +178,10 @@ struct CommandTallyTests {
         harness.command("DBSIZE")
         harness.session.receive(SessionHarness.request("DBSIZE").span)
         let step = harness.session.next(at: harness.now)
-        #expect(step == .survey(.count))
+        #expect(step == .clusterQuery(.count))
 
         ticker.goOn(5_000)
-        harness.session.resume(with: .success(SurveyFindings(keyCount: 1)))
+        harness.session.resume(with: .success(ClusterQueryResults(keyCount: 1)))
         harness.command("DBSIZE")
 
         // Three calls of 100 ns, and what one of them had to wait.

@@ -16,7 +16,7 @@ struct KeyspaceCommandTests {
         #expect(harness.command("SCAN 1 COUNT 1000000").hasPrefix("*2\r\n$1\r\n0\r\n*20\r\n"))
 
         #expect(
-            harness.surveys == [
+            harness.clusterQueries == [
                 .list(limit: 1, matching: GlobPattern(Array("key-0".utf8))),
                 .list(from: KeyCursor(rawValue: 1), limit: 100_000),
             ])
@@ -28,7 +28,7 @@ struct KeyspaceCommandTests {
         for command in ["SCAN 0", "KEYS *", "DBSIZE", "FLUSHDB"] { harness.command(command) }
 
         #expect(
-            harness.surveys == [
+            harness.clusterQueries == [
                 .share(.list(limit: 10)), .share(.list(limit: 10_000)), .share(.count), .flush(.zero),
             ])
     }
@@ -40,7 +40,7 @@ struct KeyspaceCommandTests {
                 id: 1, remoteAddress: "192.0.2.1:50000", localAddress: "192.0.2.2:6379",
                 openedAt: SessionHarness.start),
             configuration: SessionConfiguration(), facilities: ClientFacilities())
-        client.writePage(SurveyFindings(keys: [[97], [98], [97]]), matching: KeyPattern(in: .zero))
+        client.writePage(ClusterQueryResults(keys: [[97], [98], [97]]), matching: KeyPattern(in: .zero))
         #expect(
             String(decoding: client.reply.take(), as: UTF8.self)
                 == "*2\r\n$1\r\n0\r\n*2\r\n$1\r\na\r\n$1\r\nb\r\n")
@@ -67,10 +67,10 @@ struct KeyspaceCommandTests {
     @Test("A member that does not answer is an error, after which the client can ask again")
     func failure() {
         let harness = SessionHarness()
-        harness.surveyFailure = .ownersUnreachable(answered: 0, required: 1, unreachable: [])
+        harness.clusterQueryFailure = .ownersUnreachable(answered: 0, required: 1, unreachable: [])
 
         #expect(harness.command("SCAN 0").hasPrefix("-CLUSTERDOWN "))
-        harness.surveyFailure = nil
+        harness.clusterQueryFailure = nil
         #expect(harness.command("SCAN 0") == "*2\r\n$1\r\n0\r\n*0\r\n")
     }
 }

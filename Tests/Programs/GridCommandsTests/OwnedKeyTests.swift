@@ -161,7 +161,7 @@ struct OwnedKeyTests {
             Ownership(table: table, localIndex: UInt16(local), addresses: addresses, outboxes: outboxes))
 
         let replica = try #require(harness.replica)
-        replica.primacy.confirm(.all, by: replica.ownership, delivered: .zero)
+        replica.primaryState.confirm(.all, by: replica.ownership, delivered: .zero)
 
         harness.sendRaw("SET key new\r\nSET other 2\r\n")
 

@@ -117,7 +117,7 @@ struct TransactionTests {
 
     @Test(
         "Commands that look before they write are carried out together, too, again after a change of others")
-    func rehearsal() {
+    func optimisticTransaction() {
         harness.command("SET {t}a 1")
         harness.command("MULTI")
         for command in [

@@ -192,7 +192,7 @@ struct LogEventTests {
 
     @Test("Strangers from one host repeat themselves whatever their ports, and peers by their addresses")
     func repetition() throws {
-        func stranger(_ host: String, _ port: UInt16, _ refusal: LinkRefusal) throws -> NodeOccurrence {
+        func stranger(_ host: String, _ port: UInt16, _ refusal: LinkRefusal) throws -> NodeEvent {
             let remote = try #require(NodeAddress(host: host, port: port))
             return .refused(RefusedStranger(refusal: refusal, claimedIdentity: nil, remoteAddress: remote))
         }

@@ -244,12 +244,12 @@ struct TCPStreamTests {
             // Nothing is read here, so every byte has to wait for the second loop.
             stream.pauseReading()
             stream.write([1])
-            guard let handedOver = try? stream.detach() else {
+            guard let handedOff = try? stream.detach() else {
                 Issue.record("the stream cannot be handed over")
                 return
             }
             second.submit {
-                guard let stream = try? TCPStream.adopt(handedOver, on: second) else { return }
+                guard let stream = try? TCPStream.adopt(handedOff, on: second) else { return }
                 stream.onRead = { bytes in
                     for index in bytes.indices { received.append(bytes[index]) }
                 }

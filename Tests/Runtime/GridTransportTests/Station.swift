@@ -67,7 +67,7 @@ final class Station: Sendable {
             stranger.onRead = { bytes in
                 let first = [UInt8](copying: bytes)
                 let names = stranger.provenNames
-                guard let connection = try? stranger.handOver(), let stream = try? connection.adopt(on: loop)
+                guard let connection = try? stranger.handoff(), let stream = try? connection.adopt(on: loop)
                 else { return }
                 happened.yield(.accepted(link, names))
                 happened.yield(.received(link, first))

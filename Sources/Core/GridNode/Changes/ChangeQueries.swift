@@ -12,7 +12,7 @@ struct ChangeQueries: ~Copyable {
     typealias Key = GenerationalTable<Query>.Key
 
     struct Query: Sendable {
-        let id: SurveyID
+        let id: ClusterQueryID
         let question: ChangeQuestion
         let endsAt: Instant
         var round: PeerRound
@@ -46,9 +46,9 @@ struct ChangeQueries: ~Copyable {
 
     var count: Int { queries.count }
 
-    /// Begins to ask; the answer is a ``CompletedSurvey``.
+    /// Begins to ask; the answer is a ``CompletedQuery``.
     mutating func begin(
-        _ id: SurveyID, _ question: ChangeQuestion, _ barrier: inout VisibilityBarrier,
+        _ id: ClusterQueryID, _ question: ChangeQuestion, _ barrier: inout VisibilityBarrier,
         over rpc: inout PeerRPC, at now: Moment
     )
         throws(OperationFailure)
@@ -167,14 +167,14 @@ struct ChangeQueries: ~Copyable {
         query.round.giveUp(over: &rpc)
         queries.remove(key)
         query.page.isPartial = !query.round.missed.isEmpty && !PlantedDefect.silentGap.isPlanted
-        var findings = SurveyFindings()
+        var findings = ClusterQueryResults()
         findings.changes = query.page
-        let answer = CompletedSurvey(survey: query.id, result: .success(findings))
+        let answer = CompletedQuery(clusterQuery: query.id, result: .success(findings))
         // A watcher reads after its start, after a change and after a gap. Only an uneventful shared round need not wait.
         let page = query.page
         guard question.listens, question.registrations.isEmpty, page.records.isEmpty, page.droppedMask == 0,
             !page.isPartial
         else { return barrier.hold(.answer(answer), over: &rpc, at: now) }
-        rpc.effects.surveyed.append(answer)
+        rpc.effects.completedQueries.append(answer)
     }
 }

@@ -14,12 +14,12 @@ struct Departure: Sendable {
         case beginHandoff
         case refuseRequests
         case resign
-        case announce(unfinished: [UnfinishedHandOver])
+        case announce(unfinished: [UnfinishedHandoff])
     }
 
     private enum Phase: Hashable, Sendable {
         case gathering(until: Instant)
-        case handingOver
+        case handingOff
         case refusing(since: Instant)
         case resigned(since: Instant)
         case delivering
@@ -98,18 +98,18 @@ struct Departure: Sendable {
         switch phase {
         case .gathering(let end):
             guard !mayWait || end <= now else { return nil }
-            phase = .handingOver
+            phase = .handingOff
             return .beginHandoff
-        case .handingOver:
-            let latest = outboxes.reduce(0) { $0 + $1.handOverProgress }
+        case .handingOff:
+            let latest = outboxes.reduce(0) { $0 + $1.handoffProgress }
             if exchange(&progress, with: latest) < latest { patienceEndsAt = min(now + patience, latestEnd) }
             guard undelivered(of: outboxes).isEmpty || servesUntil <= now else { return nil }
             phase = .refusing(since: now)
             return .refuseRequests
         case .refusing(let since):
             // Nobody else orders the changes of its slots before the good-bye, so it goes on while a handoff is unfinished.
-            let isHandedOver = undelivered(of: outboxes).isEmpty && answeredBy <= now || handoffEndsAt <= now
-            guard !mayWait || since + Self.answerTime <= now && isHandedOver else { return nil }
+            let isHandedOff = undelivered(of: outboxes).isEmpty && answeredBy <= now || handoffEndsAt <= now
+            guard !mayWait || since + Self.answerTime <= now && isHandedOff else { return nil }
             guard !mayWait || closeLocks() || now + Self.answerTime >= patienceEndsAt else { return nil }
             phase = .resigned(since: now)
             return .resign
@@ -126,7 +126,7 @@ struct Departure: Sendable {
             let lacking = outboxes.filter { outbox in
                 outbox.refusedSlotCount > 0 || rest.contains { $0 === outbox }
             }
-            return .announce(unfinished: lacking.compactMap(UnfinishedHandOver.init))
+            return .announce(unfinished: lacking.compactMap(UnfinishedHandoff.init))
         case .announced:
             return nil
         }
@@ -143,7 +143,7 @@ struct Departure: Sendable {
 }
 
 /// What an owner did not get of a node that left, because its time was over, or the owner is gone or full.
-package struct UnfinishedHandOver: Hashable, Sendable {
+package struct UnfinishedHandoff: Hashable, Sendable {
     package let owner: NodeID
     /// Changed keys that had yet to be confirmed.
     package let keyCount: Int

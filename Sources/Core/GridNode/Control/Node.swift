@@ -25,8 +25,8 @@ package struct Node: ~Copyable, LinkOwner {
     enum MessageKind {
         /// The sender's clock and the summary of its lineage, then a message of the membership.
         static let membership: UInt8 = 16
-        /// A ``Lineage``, and some ``MissingMembers``.
-        static let lineage: UInt8 = 17
+        /// A ``PartitionHistory``, and some ``MissingMembers``.
+        static let partitionHistory: UInt8 = 17
         /// To the first member: the ``HorizonAgreement/Progress`` of the sender.
         static let progress: UInt8 = 18
         /// From the first member: a placement and the stamp up to which all writes have arrived by it.
@@ -189,7 +189,7 @@ package struct Node: ~Copyable, LinkOwner {
     ///
     /// A restart hands off only the slots that have no other owner, so the caller makes sure that the other owners are synced.
     package mutating func leave(
-        handingOverFor patience: Duration, upTo limit: Duration = .zero, isRestart: Bool = false,
+        handingOffFor patience: Duration, upTo limit: Duration = .zero, isRestart: Bool = false,
         at now: Moment, into effects: inout NodeEffects
     ) {
         guard departure == nil else { return }
@@ -227,7 +227,7 @@ package struct Node: ~Copyable, LinkOwner {
             case .resign: replica.resign()
             case .announce(let unfinished):
                 replica.slots.advance(by: .announceLeaving)
-                effects.unfinishedHandOvers += unfinished
+                effects.unfinishedHandoffs += unfinished
                 membership.leave(at: now.instant, into: &membershipEffects)
                 perform(at: now, into: &effects)
             }
@@ -254,13 +254,13 @@ package struct Node: ~Copyable, LinkOwner {
     private mutating func noteForgotten(
         _ losses: [ForgottenMembers.Loss], at now: Moment, into effects: inout NodeEffects
     ) {
-        let news = replica.forgotten.add(losses, at: now.wall)
-        guard !news.isEmpty else { return }
+        let added = replica.forgotten.add(losses, at: now.wall)
+        guard !added.isEmpty else { return }
         placeSoon(at: now.instant)
         effects.hasForgottenMembers = true
         // A node that has been on the side of such a process may have been given its values.
         let ownership = replica.ownership
-        let isTainted = news.contains {
+        let isTainted = added.contains {
             $0.member == id
                 || ownership.table.index(of: $0.member) != nil && $0.at + Self.forgettingTime < now.wall
                     && !$0.awaited.contains(id)
@@ -318,7 +318,7 @@ package struct Node: ~Copyable, LinkOwner {
             let clock = HybridTimestamp(packed: try reader.readUInt64())
             if !replica.observe(clock, at: now.wall) { refusedMessageCount += 1 }
             if try reader.readUInt32() != tombstones.summary {
-                tombstones.tellLineage(isAnswer: false, on: link, through: &links, at: now)
+                tombstones.tellPartitionHistory(isAnswer: false, on: link, through: &links, at: now)
             }
             fenceGossip.exchange(of: replica, on: link, through: &links, at: now)
             settingGossip.tell(replica.clients.keyEvents, on: link, through: &links)
@@ -343,8 +343,8 @@ package struct Node: ~Copyable, LinkOwner {
                     stamped: replica.clock.latest.wall, at: now)
             }
             perform(at: now, into: &effects)
-        case MessageKind.lineage:
-            try tombstones.receiveLineage(
+        case MessageKind.partitionHistory:
+            try tombstones.receivePartitionHistory(
                 &reader, on: link, through: &links, in: membership, during: &handoff, at: now, into: &effects)
         case MessageKind.fences:
             fenceGossip.receive(try reader.readFlushFences(), at: replica, now: now)
@@ -476,7 +476,7 @@ package struct Node: ~Copyable, LinkOwner {
             // When another process has the name, what this one says is heard by nobody any more.
             if previous == id {
                 replica.refuseRequests()
-                replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
+                replica.primaryState.doubt(nil, at: replica.clock.stamp(at: now.wall))
             }
             _ = links.drop(member.address, except: member.id, into: &effects.links)
         case .renewed(let member, _):
@@ -517,15 +517,15 @@ package struct Node: ~Copyable, LinkOwner {
         if let departure, new.table.ownerCount == 0 {
             replica.refuseRequests()
             if !departure.isAnnounced {
-                effects.unfinishedHandOvers += replica.ownership.outboxes.compactMap {
-                    $0.flatMap(UnfinishedHandOver.init)
+                effects.unfinishedHandoffs += replica.ownership.outboxes.compactMap {
+                    $0.flatMap(UnfinishedHandoff.init)
                 }
             }
         }
         if !new.hasSameHosts(as: replica.ownership) { checks.ownershipChanged(at: now.instant) }
         handoff.publish(
             new, hasLeft: departure?.isAnnounced == true, for: placer.restart, at: now, into: &effects)
-        if departure == nil, !membership.isHeldDown { handoff.hurryDisposal(at: now.instant) }
+        if departure == nil, !membership.isHeldDown { handoff.hurryCleanup(at: now.instant) }
         tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
         tombstones.ownershipChanged(to: new, at: now.instant)
         links.flush(into: &effects.links)

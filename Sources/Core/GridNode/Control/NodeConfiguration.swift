@@ -24,7 +24,7 @@ package struct NodeConfiguration: Hashable, Sendable {
     package var settlingTime: Duration = .seconds(10)
 
     /// How often a node looks for entries of slots that it does not own.
-    package var disposalInterval: Duration = .seconds(10)
+    package var cleanupInterval: Duration = .seconds(10)
 
     /// How often an owner asks another one whether their copies differ; `nil` for never.
     package var checkInterval: Duration? = standardCheckInterval

@@ -22,7 +22,7 @@ package struct NodeEffects: LinkEffects, Sendable {
     /// The slots whose old entries were removed here, because they could not be handed over for too long: for observers.
     package var overdueSlots = SlotSet()
     /// What the others do not get, now that this node leaves.
-    package var unfinishedHandOvers: [UnfinishedHandOver] = []
+    package var unfinishedHandoffs: [UnfinishedHandoff] = []
     /// The outboxes that have something to send; their flushers must be told, after the ownership.
     package var wokenOutboxes: [Outbox] = []
 
@@ -38,7 +38,7 @@ package struct NodeEffects: LinkEffects, Sendable {
         hasForgottenMembers = false
         if !forgottenSlots.isEmpty { forgottenSlots = SlotSet() }
         if !overdueSlots.isEmpty { overdueSlots = SlotSet() }
-        if !unfinishedHandOvers.isEmpty { unfinishedHandOvers.removeAll() }
+        if !unfinishedHandoffs.isEmpty { unfinishedHandoffs.removeAll() }
         if !wokenOutboxes.isEmpty { wokenOutboxes.removeAll(keepingCapacity: true) }
     }
 }

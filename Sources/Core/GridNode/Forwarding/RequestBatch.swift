@@ -29,10 +29,10 @@ struct RequestBatch: Sendable {
         /// The entry node will keep a near copy, and wants news of the key.
         case copyAtOwner = 8
         case copyAtPrimary = 9
-        /// No task, but an ``OrderTerms/nearFloor`` for the one that follows.
+        /// No task, but an ``ForwardedRequestOptions/nearFloor`` for the one that follows.
         case nearFloor = 10
 
-        var wantsNews: Bool { self == .copyAtOwner || self == .copyAtPrimary }
+        var wantsInvalidation: Bool { self == .copyAtOwner || self == .copyAtPrimary }
 
         /// Whether it is a read that any owner may answer.
         var isOwnerRead: Bool { self == .readAtOwner || self == .copyAtOwner }
@@ -73,7 +73,7 @@ struct RequestBatch: Sendable {
         let request: KeyRequest
         let task: Task
         /// The reservation in the near cache for the answer to a read.
-        let ticket: HotCache.Ticket
+        let ticket: NearCache.Ticket
         /// Where they lie in ``keys`` and ``fields``.
         let key: Range<Int>
         let operand: Range<Int>
@@ -86,7 +86,7 @@ struct RequestBatch: Sendable {
     private(set) var items: [Item] = []
     private(set) var keys = WireWriter()
     private(set) var fields = WireWriter()
-    /// The ``OrderTerms/nearFloor`` of those items that have one.
+    /// The ``ForwardedRequestOptions/nearFloor`` of those items that have one.
     private var floors: [(item: Int, floor: Version)] = []
     /// Whether a request may be hedged.
     private(set) var hasOwnerReads = false
@@ -110,7 +110,7 @@ struct RequestBatch: Sendable {
     /// - Precondition: the key is valid.
     mutating func append(
         _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID, wantsCopy: Bool,
-        ticket: HotCache.Ticket = 0
+        ticket: NearCache.Ticket = 0
     ) {
         assert(!isFull, "a batch of \(items.count) requests and \(byteCount) bytes takes no more")
         keys.write(UInt16(key.count))
@@ -165,7 +165,8 @@ struct RequestBatch: Sendable {
             id: item.id, action: item.request.action, key: [UInt8](copying: keys.span.extracting(item.key)),
             operand: [UInt8](copying: fields.span.extracting(item.operand)), beganAt: start,
             options: SingleRequest.Options(
-                nearFloor: floors.first { $0.item == index }?.floor, wantsNews: item.task.wantsNews,
+                nearFloor: floors.first { $0.item == index }?.floor,
+                wantsInvalidation: item.task.wantsInvalidation,
                 mayBePostponed: item.request.size.isUnknown))
     }
 }

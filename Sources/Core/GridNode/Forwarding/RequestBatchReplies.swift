@@ -16,7 +16,7 @@ struct RequestBatchReplies {
         /// Nothing was done, and the request has to be admitted by this length.
         case postponed(byteCount: Int)
         /// The ``WriteCoordinator`` has to finish it: it has taken the request over, or has to fetch the new entry.
-        case unfinished(OrderAnswer, isMerged: Bool = false)
+        case unfinished(ForwardedAnswer, isMerged: Bool = false)
     }
 
     private let adoption: AnswerAdoption
@@ -49,12 +49,12 @@ struct RequestBatchReplies {
         var tag: RequestBatch.Reply = try reader.readTag("batched reply")
         if tag == .marks {
             let marks = try reader.readMarks()
-            isTrusted = marks.isEmpty || adoption.replica.kinship.trusts(marks)
+            isTrusted = marks.isEmpty || adoption.replica.historyCheck.trusts(marks)
             tag = try reader.readTag("batched reply")
         }
         let slot = item.request.fingerprint.slot
         // What follows an ordered read must not see less.
-        if item.task == .orderedRead { adoption.replica.hotCache.removeCopy(ofKey: key) }
+        if item.task == .orderedRead { adoption.replica.nearCache.removeCopy(ofKey: key) }
         switch (tag, item.request.action) {
         case (.declined, _):
             return .declined
@@ -62,7 +62,7 @@ struct RequestBatchReplies {
             let byteCount = try reader.readCount(of: "value", maximum: Int(UInt32.max))
             return item.request.size.isUnknown ? .postponed(byteCount: byteCount) : .declined
         case (.nothing, .read):
-            if item.ticket != 0 { adoption.replica.hotCache.keep(.missing, forKey: key, item.ticket) }
+            if item.ticket != 0 { adoption.replica.nearCache.keep(.missing, forKey: key, item.ticket) }
             return isWanted ? .told(.missing) : .unfinished(.read(nil, marks: []))
         case (.held, .read), (.part, .read):
             let byteCount = tag == .part ? try reader.readCount(of: "value", maximum: Int(UInt32.max)) : nil
@@ -79,7 +79,7 @@ struct RequestBatchReplies {
             }
             let answer = adoption.replica.answer(from: form, ofKey: key, at: wall)
             if item.ticket != 0, byteCount == nil {
-                adoption.replica.hotCache.keep(answer, forKey: key, item.ticket)
+                adoption.replica.nearCache.keep(answer, forKey: key, item.ticket)
             }
             return .told(byteCount == nil ? answer : answer.asPart(ofByteCount: byteCount))
         case (.decided, .update), (.decided, .script):
@@ -96,7 +96,7 @@ struct RequestBatchReplies {
                 adoption.replica.recentWrites.noteWrite(
                     in: slot, isCovered: isByKey, mayRemove: mayRemove, at: wall)
             }
-            adoption.replica.hotCache.removeCopy(ofKey: key)
+            adoption.replica.nearCache.removeCopy(ofKey: key)
             let isOwner = adoption.merges(slot)
             let hasCopy = try readCopy(&reader, ofKey: key, in: slot, operand, merges: isOwner, at: wall)
             let isMerged = isOwner && hasCopy && item.task.wantsCopy

@@ -31,7 +31,7 @@ struct RequestBatchServer: ~Copyable {
     private var polled = RequestBatch()
     private var unfinished: Unfinished?
     /// Those of this node's lineage, from before the store is looked at.
-    private var marks: [Lineage.Mark] = []
+    private var marks: [PartitionHistory.Mark] = []
     private var hasToldMarks = false
     /// From when the rest of the batch is postponed, in nanoseconds of the monotonic clock.
     private var lateAt: UInt64 = 0
@@ -55,12 +55,13 @@ struct RequestBatchServer: ~Copyable {
         var keys = WireReader(try reader.readCountedBytes("keys", maximum: Int(UInt32.max)))
         // The deadline is compared with the hybrid clock, which follows the wall clock only when it stamps.
         _ = replica.clock.stamp(at: now.wall)
-        let authority = message.isClockAcceptable ? Authority(deadline: deadline, now: now.instant) : nil
+        let executionGuard =
+            message.isClockAcceptable ? ExecutionGuard(deadline: deadline, now: now.instant) : nil
         var fingerprints = PrefetchGroup(repeating: .placeholder)
         replies.removeAll()
         // A damaged batch may have left some.
         if !polled.items.isEmpty { polled.removeAll() }
-        (marks, hasToldMarks) = (replica.kinship.marks, false)
+        (marks, hasToldMarks) = (replica.historyCheck.marks, false)
         lateAt = postponement.lateTime(of: message, at: now)
         while count > 0 {
             // The requests before may have been costly, in this message or in others that came with it.
@@ -74,7 +75,7 @@ struct RequestBatchServer: ~Copyable {
             for index in 0..<groupCount {
                 if _slowPath(isSlow) { readClock() }
                 try serve(
-                    try keys.readBatchedKey(), fingerprints[index], &reader, updatingWith: authority,
+                    try keys.readBatchedKey(), fingerprints[index], &reader, updatingWith: executionGuard,
                     from: message.link, over: &rpc, at: now.wall)
             }
             count -= groupCount
@@ -95,7 +96,7 @@ struct RequestBatchServer: ~Copyable {
     /// Serves the requests of a batch that have waited for a poll, and replies; those without a `recovery` are declined.
     mutating func finish(
         _ batch: Unfinished, polled: borrowing RequestBatch, over rpc: inout PeerRPC, at now: Moment,
-        recovery: (_ index: Int) -> Authority.Recovery?
+        recovery: (_ index: Int) -> ExecutionGuard.Recovery?
     ) {
         _ = replica.clock.stamp(at: now.wall)
         lateAt = postponement.lateTime(of: batch.message, at: now)
@@ -107,13 +108,13 @@ struct RequestBatchServer: ~Copyable {
             replies.writeBytes(earlier.span.extracting(copiedCount..<Int(item.id.rawValue)))
             copiedCount = Int(item.id.rawValue)
             let hasRoom = replies.count + earlier.count - copiedCount < Self.maximumByteCount
-            let authority = recovery(index).map {
-                Authority(deadline: batch.deadline, now: now.instant, recovery: $0)
+            let executionGuard = recovery(index).map {
+                ExecutionGuard(deadline: batch.deadline, now: now.instant, recovery: $0)
             }
             do throws(WireError) {
                 try serve(
                     keys.span.extracting(item.key), item.request.fingerprint, &reader,
-                    updatingWith: hasRoom ? authority : nil, from: batch.message.link, over: &rpc,
+                    updatingWith: hasRoom ? executionGuard : nil, from: batch.message.link, over: &rpc,
                     at: now.wall)
             } catch {
                 preconditionFailure("a request that this node has encoded is unreadable: \(error)")
@@ -142,9 +143,11 @@ struct RequestBatchServer: ~Copyable {
     /// Leaves a gap in the replies for a request that only lacks a poll; returns whether it does.
     @inline(never)
     private mutating func awaitsPoll(
-        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, wantsCopy: Bool, _ authority: Authority
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, wantsCopy: Bool,
+        _ executionGuard: ExecutionGuard
     ) -> Bool {
-        guard authority.recovery == nil, authority.isOrdered, replica.clock.latest < authority.deadline,
+        guard executionGuard.recovery == nil, executionGuard.isOrdered,
+            replica.clock.latest < executionGuard.deadline,
             !polled.isFull, SharedPolls.mayDecide(request, key: key, at: replica)
         else { return false }
         let offset = OperationID(rawValue: UInt64(replies.count))
@@ -154,7 +157,8 @@ struct RequestBatchServer: ~Copyable {
 
     private mutating func serve(
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ reader: inout WireReader,
-        updatingWith authority: Authority?, from link: LinkID, over rpc: inout PeerRPC, at wall: WallTime
+        updatingWith executionGuard: ExecutionGuard?, from link: LinkID, over rpc: inout PeerRPC,
+        at wall: WallTime
     ) throws(WireError) {
         var task: RequestBatch.Task = try reader.readTag("batched request")
         let start = replies.count
@@ -177,7 +181,8 @@ struct RequestBatchServer: ~Copyable {
             let source: ReadSource =
                 task.isOwnerRead || isNear ? .owners(.one) : task == .orderedRead ? .ordered : .primary
             // Noted before the store is looked at, so that no change is missed. A member without an outbox gets no lease.
-            if task.wantsNews, isWelcome, let holder = rpc.outbox(behind: link, in: replica.ownership) {
+            if task.wantsInvalidation, isWelcome, let holder = rpc.outbox(behind: link, in: replica.ownership)
+            {
                 replica.willBeCopied(key, by: holder)
             }
             isAnswered =
@@ -186,13 +191,13 @@ struct RequestBatchServer: ~Copyable {
             let rule = try reader.readUpdateRule()
             let operand = try reader.readOperand(of: rule)
             if _slowPath(mayBePostponed), postponeDecision(on: link, of: rpc.links) { return }
-            guard isWelcome, var authority else { break }
+            guard isWelcome, var executionGuard else { break }
             defer { decidedByteCount = replies.count &- start }
-            authority.isOrdered = !(isNear && rule.isRead)
+            executionGuard.isOrdered = !(isNear && rule.isRead)
             var decision = executor.decision(rule, at: wall)
             do throws(OperationFailure) {
                 isAnswered = try executor.execute(
-                    &decision, operand: operand, forKey: key, fingerprint, authority,
+                    &decision, operand: operand, forKey: key, fingerprint, executionGuard,
                     waking: &rpc.effects.wokenOutboxes)
             } catch {
                 return write(.failed(error))
@@ -200,7 +205,7 @@ struct RequestBatchServer: ~Copyable {
             guard isAnswered else {
                 isAnswered = awaitsPoll(
                     KeyRequest(.update(rule, .one), fingerprint), key: key, operand: operand,
-                    wantsCopy: task.wantsCopy, authority)
+                    wantsCopy: task.wantsCopy, executionGuard)
                 break
             }
             write(
@@ -211,17 +216,17 @@ struct RequestBatchServer: ~Copyable {
             let script = try reader.readCountedBytes("script", maximum: Int(UInt32.max))
             readClock()
             if mayBePostponed, postponeDecision(on: link, of: rpc.links) { return }
-            guard isWelcome, let authority else { break }
+            guard isWelcome, let executionGuard else { break }
             defer { decidedByteCount = replies.count &- start }
             do throws(OperationFailure) {
                 let outcome = try executor.execute(
                     script: script, isReadOnly: task == .readOnlyScript, forKey: key, in: fingerprint.slot,
-                    authority,
+                    executionGuard,
                     at: wall, waking: &rpc.effects.wokenOutboxes)
                 guard let outcome else {
                     isAnswered = awaitsPoll(
                         KeyRequest(.script(isReadOnly: task == .readOnlyScript, .one), fingerprint), key: key,
-                        operand: script, wantsCopy: task.wantsCopy, authority)
+                        operand: script, wantsCopy: task.wantsCopy, executionGuard)
                     break
                 }
                 let made = task.wantsCopy ? outcome.writes.first : nil
@@ -250,7 +255,7 @@ struct RequestBatchServer: ~Copyable {
             {
                 return withheldByteCount = stored.count
             }
-            if !hasToldMarks, executor.replica.kinship.isOld(metadata.version, at: wall) {
+            if !hasToldMarks, executor.replica.historyCheck.isOld(metadata.version, at: wall) {
                 replies.write(RequestBatch.Reply.marks.rawValue)
                 replies.write(marks: marks)
                 hasToldMarks = true

@@ -26,7 +26,7 @@ struct RequestBatcher: ~Copyable {
         /// What each request is waited for as, once the batch is overdue; empty before.
         var fates: [Fate] = []
         var request = PeerRequest.Key(rawValue: 0)
-        var attempt = OrderForwarder.Dispatch(stamp: .zero, deadline: .zero, deadlineAt: .zero)
+        var attempt = RequestForwarder.Dispatch(stamp: .zero, deadline: .zero, deadlineAt: .zero)
 
         var address: NodeAddress { ownership.addresses[Int(node)] }
     }
@@ -40,7 +40,7 @@ struct RequestBatcher: ~Copyable {
     }
 
     private enum Task: Sendable {
-        case hedge, probe, handOver, expire
+        case hedge, probe, handoff, expire
     }
 
     /// How many emptied batches are kept, and how many bytes each may have held.
@@ -80,7 +80,7 @@ struct RequestBatcher: ~Copyable {
     /// Takes a request for the primary of its slot, or for a `near` owner; returns `false` when it has to go on its own.
     mutating func take(
         _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID,
-        ticket: HotCache.Ticket, _ near: NearRoute?, under ownership: Ownership, at now: Moment,
+        ticket: NearCache.Ticket, _ near: NearRoute?, under ownership: Ownership, at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> Bool {
         let slot = request.fingerprint.slot
@@ -112,7 +112,7 @@ struct RequestBatcher: ~Copyable {
         return true
     }
 
-    /// A batch has no ``OrderTerms``: nobody here may wait for a change of the key, and no write of concern `local` may be overtaken.
+    /// A batch has no ``ForwardedRequestOptions``: nobody here may wait for a change of the key, and no write of concern `local` may be overtaken.
     ///
     /// It is mutating, or the whole batcher would be copied to lend it.
     private mutating func isEligible(
@@ -195,7 +195,7 @@ struct RequestBatcher: ~Copyable {
         }
         guard let request else { return false }
         pending.request = request
-        pending.attempt = OrderForwarder.Dispatch(
+        pending.attempt = RequestForwarder.Dispatch(
             stamp: stamp, deadline: deadline, deadlineAt: now.instant + allowance)
         if let zone = rpc.zone(at: address) {
             let writeCount = pending.batch.items.count(where: \.request.isUpdate)
@@ -265,7 +265,7 @@ struct RequestBatcher: ~Copyable {
                 count -= 1
                 rpc.postpone(item.id, byteCount: byteCount)
             case (.unfinished(let answer, _), .batched):
-                let request = handOver(index, of: pending, &writes, over: &rpc, at: now)
+                let request = handoff(index, of: pending, &writes, over: &rpc, at: now)
                 writes.receive(answer, clock: clock, to: request, over: &rpc, at: now)
             case (.unfinished(let answer, let isMerged), .adopted(let request)):
                 writes.receive(answer, isMerged: isMerged, clock: clock, to: request, over: &rpc, at: now)
@@ -300,14 +300,14 @@ struct RequestBatcher: ~Copyable {
             switch task {
             case .probe:
                 probeStandIns(for: pending, over: &rpc, at: now)
-                timetable.add((key, .handOver), at: now.instant)
+                timetable.add((key, .handoff), at: now.instant)
                 continue
             case .hedge: guard mayHedge(pending, key, over: &rpc, at: now) else { continue }
-            case .handOver: guard mustHandOver(pending, key, over: rpc, at: now) else { continue }
+            case .handoff: guard mustHandoff(pending, key, over: rpc, at: now) else { continue }
             case .expire: break
             }
             release(
-                &pending, from: 0, only: task == .handOver ? task : .hedge, &reads, &writes, over: &rpc,
+                &pending, from: 0, only: task == .handoff ? task : .hedge, &reads, &writes, over: &rpc,
                 at: now)
             if task == .expire || pending.fates.allSatisfy({ $0 == .hedged }) {
                 sent.remove(key)
@@ -315,7 +315,7 @@ struct RequestBatcher: ~Copyable {
                 continue
             }
             sent[key] = pending
-            if task == .handOver {
+            if task == .handoff {
                 timetable.add(
                     (key, .expire),
                     at: pending.beganAt + max(configuration.readTimeout, configuration.writeTimeout))
@@ -333,7 +333,7 @@ struct RequestBatcher: ~Copyable {
         for item in pending.batch.items
         where !item.task.isOwnerRead && nodes.count < ownership.addresses.count {
             let slot = item.request.fingerprint.slot
-            for node in OrderRoute.candidates(for: slot, in: ownership, hasHelper: true)
+            for node in ForwardingRoute.candidates(for: slot, in: ownership, hasHelper: true)
             where !nodes.contains(node) {
                 nodes.append(node)
             }
@@ -344,7 +344,7 @@ struct RequestBatcher: ~Copyable {
     }
 
     /// Whether the requests of an overdue batch have to be looked after one by one; if not, that is checked again soon.
-    private mutating func mustHandOver(
+    private mutating func mustHandoff(
         _ pending: borrowing Pending, _ key: Key, over rpc: borrowing PeerRPC, at now: Moment
     )
         -> Bool
@@ -353,7 +353,7 @@ struct RequestBatcher: ~Copyable {
         if end <= now.instant || rpc.isStalled(pending.address, at: now) || !replica.acceptsRequests {
             return true
         }
-        timetable.add((key, .handOver), at: min(now.instant + configuration.probeDelay / 2, end))
+        timetable.add((key, .handoff), at: min(now.instant + configuration.probeDelay / 2, end))
         return false
     }
 
@@ -398,19 +398,19 @@ struct RequestBatcher: ~Copyable {
                 pending.fates[index] = .hedged
                 begin(index, of: pending, isHedge: true, &reads, &writes, over: &rpc, at: now)
             } else {
-                pending.fates[index] = .adopted(handOver(index, of: pending, &writes, over: &rpc, at: now))
+                pending.fates[index] = .adopted(handoff(index, of: pending, &writes, over: &rpc, at: now))
             }
         }
     }
 
-    private mutating func handOver(
+    private mutating func handoff(
         _ index: Int, of pending: borrowing Pending, _ writes: inout WriteCoordinator,
         over rpc: inout PeerRPC,
         at now: Moment
     ) -> PeerRequest.Key {
         count -= 1
         return writes.adopt(
-            pending.batch.single(at: index, since: pending.beganAt).order(configuration),
+            pending.batch.single(at: index, since: pending.beganAt).forwarded(configuration),
             sentTo: pending.node,
             in: pending.ownership, pending.attempt, over: &rpc, at: now)
     }

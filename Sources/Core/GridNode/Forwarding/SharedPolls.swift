@@ -11,7 +11,7 @@ import GridWire
 /// Asks the other owners, with one message to each, whether they hold any of the keys that a batch finds absent on a full primary.
 ///
 /// Mostly nobody does, as with a new lock or counter. Nothing has to be merged or vetoed then, and the requests are decided at once.
-/// Any other outcome leaves the request to a ``WitnessPoll`` of its own.
+/// Any other outcome leaves the request to a ``ReplicaQuery`` of its own.
 struct SharedPolls: ~Copyable {
     typealias Key = GenerationalTable<Poll>.Key
 
@@ -67,7 +67,7 @@ struct SharedPolls: ~Copyable {
             guard concern == .one, !rule.isBlind, !rule.isRead else { return false }
         case .script(_, let concern): guard concern == .one else { return false }
         }
-        return replica.primacy.confirmed.contains(slot) && !replica.slots.isAlone
+        return replica.primaryState.confirmed.contains(slot) && !replica.slots.isAlone
             && Replica.isValid(keyByteCount: key.count)
             && replica.losses.mayHide(key, heldAs: nil, in: slot, of: replica.store)
             && replica.store.metadata(forKey: key, in: slot) == nil
@@ -235,11 +235,11 @@ struct SharedPolls: ~Copyable {
         }
         let (batch, store) = (poll.batch, replica.store)
         count -= batch.items.count
-        let recovery = Authority.Recovery(
-            WitnessPoll.Findings(ownership: poll.ownership), nil, at: now.wall,
+        let recovery = ExecutionGuard.Recovery(
+            ReplicaQuery.Findings(ownership: poll.ownership), nil, at: now.wall,
             writeTimeout: configuration.writeTimeout)
         // An entry that was written and evicted during the poll is newer than what the owners have told.
-        func recoveryIfAbsent(_ index: Int) -> Authority.Recovery? {
+        func recoveryIfAbsent(_ index: Int) -> ExecutionGuard.Recovery? {
             let slot = batch.items[index].request.fingerprint.slot
             return poll.doubtful & 1 << index == 0 && store.evictedStamp(in: slot) <= poll.stamp.packed
                 ? recovery : nil
@@ -254,13 +254,13 @@ struct SharedPolls: ~Copyable {
                     at: now)
             }
             replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
-            replica.sendNews(waking: &rpc.effects.wokenOutboxes)
+            replica.sendInvalidations(waking: &rpc.effects.wokenOutboxes)
         }
     }
 
     /// Answers the request of a user, or begins it on its own.
     private func finish(
-        _ index: Int, of batch: RequestBatch, since start: Instant, _ recovery: Authority.Recovery?,
+        _ index: Int, of batch: RequestBatch, since start: Instant, _ recovery: ExecutionGuard.Recovery?,
         _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) {
@@ -270,7 +270,7 @@ struct SharedPolls: ~Copyable {
                 let answer = try Executor(replica).answer(
                     item.request, key: keys.span.extracting(item.key),
                     operand: fields.span.extracting(item.operand),
-                    Authority(now: now.instant, recovery: recovery), at: now.wall,
+                    ExecutionGuard(now: now.instant, recovery: recovery), at: now.wall,
                     waking: &rpc.effects.wokenOutboxes)
             {
                 return rpc.complete(item.id, with: answer)

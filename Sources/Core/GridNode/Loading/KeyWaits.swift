@@ -34,7 +34,7 @@ package final class KeyWaits: Sendable {
 
     /// From now on `wake` is called, on any thread; it must not change anything itself.
     package func add(for key: [UInt8], tags: [TagID], wake: @escaping @Sendable (Cause) -> Void) -> Wait {
-        let wait = Wait(hash: HotCache.hash(of: key.span), tags: tags, wake: wake)
+        let wait = Wait(hash: NearCache.hash(of: key.span), tags: tags, wake: wake)
         audience.join()
         waits.update(wait.hash) { $0 = ($0 ?? []) + [wait] }
         return wait
@@ -47,11 +47,11 @@ package final class KeyWaits: Sendable {
         }
     }
 
-    func isAwaited(_ key: Span<UInt8>) -> Bool { waits.count > 0 && waits[HotCache.hash(of: key)] != nil }
+    func isAwaited(_ key: Span<UInt8>) -> Bool { waits.count > 0 && waits[NearCache.hash(of: key)] != nil }
 
     @inline(__always)
     func noteChange(ofKey key: Span<UInt8>) {
-        if _slowPath(waits.count > 0) { noteChange(of: HotCache.hash(of: key)) }
+        if _slowPath(waits.count > 0) { noteChange(of: NearCache.hash(of: key)) }
     }
 
     /// The key with this hash has changed.

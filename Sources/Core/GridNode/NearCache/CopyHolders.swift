@@ -65,7 +65,7 @@ final class CopyHolders: Sendable {
     /// Somebody is about to get an answer from `store`, and will keep it.
     func add(_ holder: Outbox, ofKey key: Span<UInt8>, in store: ShardedStore) {
         if !isUsed.load(ordering: .acquiring) { watch(store) }
-        let (hash, added) = (HotCache.hash(of: key), Members(holder))
+        let (hash, added) = (NearCache.hash(of: key), Members(holder))
         guard copies.use(hash, { $0.formUnion(added) }) == nil else { return }
         var isReplaced = false
         let removed = copies.put(hash) { members in
@@ -87,7 +87,7 @@ final class CopyHolders: Sendable {
         firstUse.withLock { _ in
             guard !isUsed.load(ordering: .relaxed) else { return }
             store.recallCopies { [self] key in
-                let hash = HotCache.hash(of: key)
+                let hash = NearCache.hash(of: key)
                 guard !PlantedDefect.unrecalledCopy.isPlanted, let members = copies.remove(hash) else {
                     return false
                 }
@@ -103,7 +103,7 @@ final class CopyHolders: Sendable {
     /// A key has come to a version in the store.
     @inline(__always)
     func noteChange(ofKey key: Span<UInt8>, to version: Version) {
-        if _slowPath(mayHaveAny) { noteChange(of: HotCache.hash(of: key), to: version) }
+        if _slowPath(mayHaveAny) { noteChange(of: NearCache.hash(of: key), to: version) }
     }
 
     @inline(never)
@@ -120,7 +120,7 @@ final class CopyHolders: Sendable {
         hasNotices.store(true, ordering: .releasing)
     }
 
-    var hasNews: Bool { @inline(__always) get { hasNotices.load(ordering: .acquiring) } }
+    var hasInvalidations: Bool { @inline(__always) get { hasNotices.load(ordering: .acquiring) } }
 
     /// Puts what has been noted into outboxes; `stamp` gives the version for a key that has not changed.
     ///
@@ -135,10 +135,10 @@ final class CopyHolders: Sendable {
         var woken: [Outbox] = []
         // Looked up only now, so that every member of a notice is among them.
         for case let outbox? in outboxes() {
-            var isWoken = taken.isInterrupted && outbox.interruptNews() == .wakesFlusher
+            var isWoken = taken.isInterrupted && outbox.interruptInvalidations() == .wakesFlusher
             for notice in taken.waiting where notice.members.contains(Members(outbox)) {
-                let news = ChangeNews(keyHash: notice.hash, version: notice.version ?? stamp())
-                if outbox.enqueue(news) == .wakesFlusher { isWoken = true }
+                let invalidation = KeyInvalidation(keyHash: notice.hash, version: notice.version ?? stamp())
+                if outbox.enqueue(invalidation) == .wakesFlusher { isWoken = true }
             }
             if isWoken { woken.append(outbox) }
         }

@@ -28,7 +28,7 @@ struct CopyLeases: ~Copyable {
         self.writeTimeout = writeTimeout
     }
 
-    private var lifetime: Duration { replica.hotCache.settings.lifetime }
+    private var lifetime: Duration { replica.nearCache.settings.lifetime }
 
     /// One renewal may be lost or late without a lapse; a lease is a round trip old when it arrives.
     private func interval(over rpc: borrowing PeerRPC) -> Duration {
@@ -72,12 +72,14 @@ struct CopyLeases: ~Copyable {
     }
 
     /// Keys have changed of which this node keeps copies, or for which somebody here waits.
-    func serveNews(_ reader: inout WireReader, from sender: NodeID?, at now: Instant) throws(WireError) {
-        let message = try reader.readNewsMessage()
-        for news in message.news {
-            replica.hotCache.removeCopy(of: news.keyHash)
-            replica.waits.noteChange(of: news.keyHash)
-            replica.changeWatch.note(.copiedKey(hash: news.keyHash, news.version))
+    func serveInvalidations(_ reader: inout WireReader, from sender: NodeID?, at now: Instant)
+        throws(WireError)
+    {
+        let message = try reader.readInvalidationMessage()
+        for invalidation in message.invalidations {
+            replica.nearCache.removeCopy(of: invalidation.keyHash)
+            replica.waits.noteChange(of: invalidation.keyHash)
+            replica.changeWatch.note(.copiedKey(hash: invalidation.keyHash, invalidation.version))
         }
         let ownership = replica.ownership
         guard let index = sender.flatMap({ ownership.table.index(of: $0) }) else { return }
@@ -94,7 +96,7 @@ struct CopyLeases: ~Copyable {
         throws(WireError)
     {
         while reader.remainingByteCount > 0 {
-            replica.hotCache.recallCopy(of: try reader.readUInt64(), until: now.instant + writeTimeout)
+            replica.nearCache.recallCopy(of: try reader.readUInt64(), until: now.instant + writeTimeout)
         }
         rpc.reply(kind: DataKind.recallAnswer, to: message.header.request, on: message.link, at: now) { _ in }
     }
@@ -109,7 +111,7 @@ struct CopyLeases: ~Copyable {
         let end = Instant(nanoseconds: try reader.readUInt64())
         let length = Duration.nanoseconds(Int64(clamping: try reader.readUInt64()))
         guard let outbox = rpc.outbox(behind: message.link, in: replica.ownership) else { return }
-        replica.sendNews(waking: &rpc.effects.wokenOutboxes)
+        replica.sendInvalidations(waking: &rpc.effects.wokenOutboxes)
         rpc.effects.wake(outbox, after: outbox.renewCopyLease(until: end, localEnd: now + length))
     }
 }

@@ -12,7 +12,7 @@ import Synchronization
 /// A lease ends when either clock says so: the wall clock can be set back, and the monotonic one stops with a suspended machine.
 final class CopySource: Sendable {
     private struct State: Sendable {
-        var position: NewsMessage.Position?
+        var position: InvalidationMessage.Position?
         var isClosed = false
         /// The ends that were asked for and have not been granted, the latest last.
         var requests: [Moment] = []
@@ -48,7 +48,7 @@ final class CopySource: Sendable {
     /// Takes a message whose news has been applied; returns whether one is missing since the last.
     ///
     /// Only a lease that was asked for here counts, and from when it was: the message may have waited out a suspend.
-    func receive(_ message: NewsMessage, at now: Instant) -> Bool {
+    func receive(_ message: InvalidationMessage, at now: Instant) -> Bool {
         guard let position = message.position else { return false }
         return state.withLock { state in
             guard !state.isClosed else { return false }

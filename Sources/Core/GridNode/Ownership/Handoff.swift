@@ -32,7 +32,7 @@ struct Handoff: Sendable {
     private let replica: Replica
     private let configuration: NodeConfiguration
     private var phase = Phase.idle
-    private var disposal: Disposal
+    private var slotCleanup: SlotCleanup
     /// Until when a member that leaves may be sending slots.
     private var straysAreKeptUntil = Instant.zero
     private var rebalance = Rebalance()
@@ -47,21 +47,21 @@ struct Handoff: Sendable {
     init(replica: Replica, configuration: NodeConfiguration) {
         self.replica = replica
         self.configuration = configuration
-        disposal = Disposal(upkeep: replica.upkeep)
+        slotCleanup = SlotCleanup(upkeep: replica.upkeep)
     }
 
     var nextDeadline: Instant {
-        min(phaseEndsAt, rollCall.dueAt, poll.dueAt, disposal.continuesAt ?? .distantFuture)
+        min(phaseEndsAt, rollCall.dueAt, poll.dueAt, slotCleanup.continuesAt ?? .distantFuture)
     }
 
     var isSettling: Bool { if case .settling = phase { true } else { false } }
 
     /// Whether there may be entries here of slots that others own, if there are others.
-    var mayHoldStrays: Bool { !disposal.looksForStrays || replica.slots.holdsStrays }
+    var mayHoldStrays: Bool { !slotCleanup.looksForStrays || replica.slots.holdsStrays }
 
     /// The slots in which that may be so, among those of others.
     func strays(among others: SlotSet) -> SlotSet {
-        guard disposal.looksForStrays else { return others }
+        guard slotCleanup.looksForStrays else { return others }
         return replica.slots.holdsStrays ? others.intersection(replica.slots.drainingSlots) : SlotSet()
     }
 
@@ -73,12 +73,12 @@ struct Handoff: Sendable {
         into effects: inout NodeEffects
     ) {
         let old = replica.ownership
-        if !new.hasSameHosts(as: old) { disposal.cancel() }
+        if !new.hasSameHosts(as: old) { slotCleanup.cancel() }
         let leavers = old.nodes(old.others).filter { replica.completeness.haveLeft([$0]) }
         let change = OwnershipChange(from: old, to: new)
         let (gained, lost) = (change.gained, old.localSlots.subtracting(new.localSlots))
-        let synced = replica.slots.settled(among: .all)
-        let wasHandingOver = old.outboxes.contains { $0?.isHandingOver == true }
+        let synced = replica.slots.synced(among: .all)
+        let wasHandingOff = old.outboxes.contains { $0?.isHandingOff == true }
         // Of a slot that this node has not dropped, others may still hold what an evicted entry has replaced.
         let kept = ownedRecently.union(replica.slots.drainingSlots)
         for slot in gained where !kept.contains(slot) { replica.store.forgetEvictions(in: slot) }
@@ -86,7 +86,7 @@ struct Handoff: Sendable {
         replica.recentLeaves.note(change.slots(ownedBy: left), at: new.placedAt.wall)
         replica.publish(new)
         if !lost.isEmpty, replica.store.isEmpty { replica.slots.disposed(of: .all) }
-        if PlantedDefect.earlyDisposal.isPlanted {
+        if PlantedDefect.earlyCleanup.isPlanted {
             effects.forgottenSlots = lost
             replica.store.removeAll(in: lost)
         }
@@ -110,7 +110,7 @@ struct Handoff: Sendable {
         var strays = replica.slots.drainingSlots.subtracting(ownedRecently)
         let failed = change.departed(except: leavers)
         if !new.hasSameHosts(as: old) {
-            rebalance.note(change, failed: failed, isHandingOver: wasHandingOver, at: now)
+            rebalance.note(change, failed: failed, isHandingOff: wasHandingOff, at: now)
             // The next change may take the owners away on which a restart relies.
             strays.formUnion(
                 exchange(&omitted, with: restart == .ofThisNode ? change.lostSlotsWithOwner : SlotSet()))
@@ -120,7 +120,7 @@ struct Handoff: Sendable {
             let (since, mayVeto) = (
                 rebalance.missedSince, rebalance.slotsWithVeto(synced, under: old, replica)
             )
-            effects.wokenOutboxes += change.enqueueHandOvers(
+            effects.wokenOutboxes += change.enqueueHandoffs(
                 ownedRecently: ownedRecently, strays: strays, omitted: omitted, isLarge: isLarge,
                 postponedUntil: now.instant + Self.postponement,
                 returnDueAt: restart == .ofPeer ? now.instant + Self.restartTime : nil
@@ -143,17 +143,17 @@ struct Handoff: Sendable {
         replica.slots.unsettle(.all)
         poll.awaitAgain()
         rebalance.suspectEverything()
-        replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
+        replica.primaryState.doubt(nil, at: replica.clock.stamp(at: now.wall))
         beginSettling(at: now.instant)
     }
 
     /// Discards all entries; whenever there are other members again, they are asked about everything.
     mutating func beginAnew(at now: Moment, into effects: inout NodeEffects) {
         unsettleEverything(at: now)
-        let marks = replica.kinship.marks
-        replica.kinship.suspend { replica.store.removeAll() }
-        replica.kinship.marks = marks
-        replica.hotCache.removeAll()
+        let marks = replica.historyCheck.marks
+        replica.historyCheck.suspend { replica.store.removeAll() }
+        replica.historyCheck.marks = marks
+        replica.nearCache.removeAll()
         replica.changeWatch.note(.everything)
         for case let outbox? in replica.ownership.outboxes
         where outbox.dropCarried(stampedBefore: .maximum) == .wakesFlusher {
@@ -214,7 +214,7 @@ struct Handoff: Sendable {
         let nextCall = now.instant + configuration.membership.probeInterval
         if rollCall.note(silent: silent, callingAgainAt: nextCall), !isSynced {
             // Its data connections come back later than its first sign of life.
-            replica.slots.expectHandOver(at: now.instant)
+            replica.slots.expectHandoff(at: now.instant)
             phase = .settling(until: quietAt)
         }
         guard phaseEndsAt <= now.instant else { return }
@@ -238,48 +238,50 @@ struct Handoff: Sendable {
             _ = outbox.enqueue(suspected, for: .suspicion)
         }
         if !keepsStrays, !ownership.others.isEmpty {
-            disposal.begin(at: now.instant + configuration.dataPlane.writeTimeout)
+            slotCleanup.begin(at: now.instant + configuration.dataPlane.writeTimeout)
         }
     }
 
     /// A member that leaves is sending slots which this node will own only when it has gone.
     mutating func keepStrays(until end: Instant) {
         straysAreKeptUntil = end
-        if let due = disposal.continuesAt { disposal.begin(at: max(due, end)) }
+        if let due = slotCleanup.continuesAt { slotCleanup.begin(at: max(due, end)) }
     }
 
     /// A node that is about to refuse writes drops the slots of others once they are delivered, and waits for no quiet time.
-    mutating func hurryDisposal(at now: Instant) {
+    mutating func hurryCleanup(at now: Instant) {
         let admission = Admission(of: replica.store)
-        guard admission.isSelective, admission.isNearlyFull(.zero), disposal.continuesAt == nil,
+        guard admission.isSelective, admission.isNearlyFull(.zero), slotCleanup.continuesAt == nil,
             !replica.slots.drainingSlots.isEmpty, !replica.ownership.others.isEmpty
         else { return }
-        disposal.begin(at: max(now + configuration.dataPlane.writeTimeout, straysAreKeptUntil))
+        slotCleanup.begin(at: max(now + configuration.dataPlane.writeTimeout, straysAreKeptUntil))
     }
 
     /// Forgets what others own, once they have confirmed everything that this node had for them.
     mutating func dispose(through outboxes: [Outbox], at now: Moment, into effects: inout NodeEffects) {
-        guard let due = disposal.continuesAt, due <= now.instant else { return }
-        if disposal.looksForStrays {
+        guard let due = slotCleanup.continuesAt, due <= now.instant else { return }
+        if slotCleanup.looksForStrays {
             guard replica.slots.takeStrayNote() else {
-                return disposal.lookForStrays(at: now.instant + configuration.disposalInterval)
+                return slotCleanup.lookForStrays(at: now.instant + configuration.cleanupInterval)
             }
-            disposal.begin(at: now.instant)
+            slotCleanup.begin(at: now.instant)
         }
-        guard !disposal.awaitsHandoff(through: outboxes, at: now.instant) else { return }
+        guard !slotCleanup.awaitsHandoff(through: outboxes, at: now.instant) else { return }
         let ownership = replica.ownership
         let suspected = replica.slots.drainingSlots
         // The offer covers the strays so far; if their note stayed, slots that were dropped would grow overdue.
-        if !disposal.hasOffered { _ = replica.slots.takeStrayNote() }
-        if let slots = disposal.takeSlotsToOffer(from: replica.store, except: ownership.localSlots, at: now) {
+        if !slotCleanup.hasOffered { _ = replica.slots.takeStrayNote() }
+        if let slots = slotCleanup.takeSlotsToOffer(
+            from: replica.store, except: ownership.localSlots, at: now)
+        {
             replica.slots.disposed(of: suspected.subtracting(slots))
             replica.slots.forgetReliance()
             effects.wokenOutboxes += ownership.enqueue(ownership.shares(of: slots), for: .doubt)
         }
-        guard disposal.isDelivered(by: outboxes, at: now.instant) else { return }
+        guard slotCleanup.isDelivered(by: outboxes, at: now.instant) else { return }
         ownedRecently = ownership.localSlots
         replica.slots.endLapse(of: ownership.localSlots)
-        disposal.remove(at: now.instant, lookingAgainAfter: configuration.disposalInterval)
+        slotCleanup.remove(at: now.instant, lookingAgainAfter: configuration.cleanupInterval)
     }
 
     func checkInvariants() {
@@ -299,14 +301,14 @@ struct Handoff: Sendable {
     /// Whether it would take more than a second to send all that this node holds.
     private var isLarge: Bool {
         let (statistics, plane) = (replica.store.statistics, configuration.dataPlane)
-        return statistics.arenaByteCount > plane.handOverBytesPerSecond
-            || statistics.liveEntryCount > plane.handOverEntriesPerSecond
+        return statistics.arenaByteCount > plane.handoffBytesPerSecond
+            || statistics.liveEntryCount > plane.handoffEntriesPerSecond
     }
 
-    private var isSynced: Bool { replica.slots.settledCount == replica.slots.ownedCount }
+    private var isSynced: Bool { replica.slots.syncedCount == replica.slots.ownedCount }
 
     private var syncingSlots: [KeySlot] {
-        replica.slots.owned.intersection(.all).subtracting(replica.slots.settled(among: .all)).sorted
+        replica.slots.owned.intersection(.all).subtracting(replica.slots.synced(among: .all)).sorted
     }
 
     /// The slots that have not come, and of which a former or present owner has yet to say that it has sent everything.
@@ -332,7 +334,7 @@ struct Handoff: Sendable {
     }
 
     /// When nobody will have handed anything over for long enough.
-    private var quietAt: Instant { replica.slots.latestHandOverAt + configuration.settlingTime }
+    private var quietAt: Instant { replica.slots.latestHandoffAt + configuration.settlingTime }
 
     private mutating func beginSettling(at now: Instant) {
         (beganAt, phase) = (now, .settling(until: now + configuration.settlingTime))

@@ -74,7 +74,7 @@ package final class Ownership: Sendable {
     package func impose(on replica: Replica) {
         replica.publish(self)
         replica.slots.settleEverything()
-        replica.primacy.confirm(SlotSet(primarySlots), by: self, delivered: .zero)
+        replica.primaryState.confirm(SlotSet(primarySlots), by: self, delivered: .zero)
     }
 
     /// The indexes of all members but this node.
@@ -155,14 +155,14 @@ package final class Ownership: Sendable {
     func outbox(of member: NodeID) -> Outbox? { table.index(of: member).flatMap { outboxes[Int($0)] } }
 
     /// Who may hold keys of a slot or have ordered its changes: the other owners, and up to `limit` members besides.
-    func witnesses(of slot: KeySlot, limit: Int) -> [UInt16] {
+    func respondents(of slot: KeySlot, limit: Int) -> [UInt16] {
         var candidates = Array(ordering.owners(of: slot))
         if former.table.members.isEmpty, table.members.count > limit + 1 {
             candidates += ownersBeforeJoining(of: slot)
         }
         return (candidates + bystanders(of: slot, limit: limit)).reduce(into: otherOwners(of: slot)) {
-            witnesses, node in
-            if node != localIndex, !witnesses.contains(node) { witnesses.append(node) }
+            respondents, node in
+            if node != localIndex, !respondents.contains(node) { respondents.append(node) }
         }
     }
 

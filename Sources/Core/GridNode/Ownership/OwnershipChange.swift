@@ -63,14 +63,14 @@ struct OwnershipChange {
     /// not have reached those who own them. `strays`: slots of which it was given something without owning them; any owner may lack that.
     /// `omitted`: slots that are not handed off. `returnDueAt`: until when a member that restarts is waited for, if that is the change.
     /// `willSend` is first told of each outbox, and of the slots that are new to its member.
-    func enqueueHandOvers(
+    func enqueueHandoffs(
         ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet(), omitted: SlotSet = SlotSet(),
         isLarge: Bool = false, postponedUntil: Instant = .zero, returnDueAt: Instant? = nil,
         willSend: (Outbox, SlotSet) -> Void = { _, _ in }
     ) -> [Outbox] {
         let isLeaving = new.ordering !== new.table
         for case let (member, outbox?) in new.outboxes.enumerated() where !new.hasSameHosts(as: old) {
-            outbox.cancelHandOvers(except: new.table.slots(ownedBy: UInt16(member)))
+            outbox.cancelHandoffs(except: new.table.slots(ownedBy: UInt16(member)))
             outbox.limitPostponement(to: postponedUntil)
         }
         let none = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
@@ -92,15 +92,15 @@ struct OwnershipChange {
             }
         }
         for case let (member, outbox?) in new.outboxes.enumerated() {
-            if isPostponed[member] { outbox.postponeLaterHandOvers(until: postponedUntil) }
+            if isPostponed[member] { outbox.postponeLaterHandoffs(until: postponedUntil) }
             willSend(outbox, first[member].union(later[member]))
             // A member that does not wait for the reports of former owners would take the silence for the end of the handoff.
             guard let returnDueAt, new.capabilities[member].contains(.handoffReports) else { continue }
             later[member].formUnion(exchange(&first[member], with: SlotSet()))
-            outbox.postponeLaterHandOvers(until: returnDueAt)
+            outbox.postponeLaterHandoffs(until: returnDueAt)
         }
         if !strays.isEmpty { later = zip(later, new.shares(of: strays)).map { $0.union($1) } }
-        return new.enqueue(first, for: .handOver) + new.enqueue(later, for: .laterHandOver)
+        return new.enqueue(first, for: .handoff) + new.enqueue(later, for: .laterHandoff)
     }
 
     /// The slots that this node loses, and of which another owner stays.

@@ -24,8 +24,8 @@ struct Rebalance: Sendable {
     private var suspected = SlotSet()
 
     /// The slots are placed anew; `failed` are the departed members that have not left gracefully.
-    mutating func note(_ change: OwnershipChange, failed: [UInt16], isHandingOver: Bool, at now: Moment) {
-        let overlaps = isHandingOver || now.instant < overlapEndsAt
+    mutating func note(_ change: OwnershipChange, failed: [UInt16], isHandingOff: Bool, at now: Moment) {
+        let overlaps = isHandingOff || now.instant < overlapEndsAt
         if !overlaps { beganAt = HybridTimestamp(wall: now.wall - Self.spreadingTime, counter: 0) }
         overlapEndsAt = now.instant + Self.spreadingTime
         if change.hasReturnedMember { returnEndsAt = now.instant + Self.cleanupTime }

@@ -25,7 +25,7 @@ package struct SlotTable: ~Copyable, Sendable {
 
     /// How far this node has ever come with the slots that it owned; it only advances.
     private enum Progress: UInt8 {
-        case none, someSettled, complete
+        case none, someSynced, complete
     }
 
     /// The slots that are syncing or serving, while this node answers for them.
@@ -49,7 +49,7 @@ package struct SlotTable: ~Copyable, Sendable {
     private let progress = Atomic(Progress.none.rawValue)
     private let memberCount = Atomic(0)
     private let hasStrays = Atomic(false)
-    private let latestHandOver = Atomic<UInt64>(0)
+    private let latestHandoff = Atomic<UInt64>(0)
 
     var ownership: Ownership { published.withLock { $0 } }
 
@@ -66,9 +66,9 @@ package struct SlotTable: ~Copyable, Sendable {
     }
 
     @inline(__always)
-    func isSettled(_ slot: KeySlot) -> Bool { serving.contains(slot) }
+    func isSynced(_ slot: KeySlot) -> Bool { serving.contains(slot) }
 
-    func settled(among slots: SlotSet) -> SlotSet { serving.intersection(slots) }
+    func synced(among slots: SlotSet) -> SlotSet { serving.intersection(slots) }
 
     var drainingSlots: SlotSet { draining.intersection(.all) }
 
@@ -80,7 +80,7 @@ package struct SlotTable: ~Copyable, Sendable {
     package var ownedCount: Int { owned.count }
 
     /// How many owned slots this node is settled in: it has received, or refused, what the others held of them.
-    package var settledCount: Int { serving.count + heldBack.count }
+    package var syncedCount: Int { serving.count + heldBack.count }
 
     /// In how many slots this node lacks copies that it had no memory for.
     package var incompleteCount: Int { incomplete.count }
@@ -99,13 +99,13 @@ package struct SlotTable: ~Copyable, Sendable {
     }
 
     /// Whether this node was ever settled in a slot.
-    var wasSettled: Bool { progress.load(ordering: .relaxed) != Progress.none.rawValue }
+    var wasSynced: Bool { progress.load(ordering: .relaxed) != Progress.none.rawValue }
 
     /// Whether this node ever had everything that others held of the slots that it owned.
     package var wasComplete: Bool { progress.load(ordering: .relaxed) == Progress.complete.rawValue }
 
     /// When a peer last sent whole slots, or tried in vain; tells the control plane that others still hand over.
-    package var latestHandOverAt: Instant { Instant(nanoseconds: latestHandOver.load(ordering: .relaxed)) }
+    package var latestHandoffAt: Instant { Instant(nanoseconds: latestHandoff.load(ordering: .relaxed)) }
 
     /// Whether entries of draining slots may be here that nobody has looked for yet.
     var holdsStrays: Bool { hasStrays.load(ordering: .relaxed) }
@@ -155,20 +155,20 @@ package struct SlotTable: ~Copyable, Sendable {
     func settle(_ slots: SlotSet) {
         guard !slots.isEmpty else { return }
         published.withLock { _ in serve(owned.intersection(slots)) }
-        reach(.someSettled)
+        reach(.someSynced)
     }
 
     /// Settles every slot that is owned, apart from `others`; `isOver` tells whether nothing is expected any more.
     func settleEverything(except others: SlotSet = SlotSet(), isOver: Bool = true) {
         guard lifecycle.acceptsRequests else { return }
         published.withLock { serve($0.localSlots.subtracting(others)) }
-        reach(isOver ? .complete : .someSettled)
+        reach(isOver ? .complete : .someSynced)
     }
 
     /// `slots` have been received completely from a node that was settled in them.
     func receivedWhole(_ slots: SlotSet, placedAs placement: UInt64? = nil, at now: Instant) {
         guard !slots.isEmpty else { return }
-        expectHandOver(at: now)
+        expectHandoff(at: now)
         if let placement, placement != ownership.table.fingerprint {
             early.withLock { early in
                 if early.placement != placement || early.slots.isEmpty { early = (SlotSet(), placement, now) }
@@ -176,7 +176,7 @@ package struct SlotTable: ~Copyable, Sendable {
             }
         }
         settle(slots)
-        if settledCount == ownedCount { reach(.complete) }
+        if syncedCount == ownedCount { reach(.complete) }
     }
 
     /// The slots that a member with this placement has completed just before this node made it too.
@@ -189,7 +189,7 @@ package struct SlotTable: ~Copyable, Sendable {
     }
 
     /// A peer has had something for this node, and more may come.
-    func expectHandOver(at now: Instant) { latestHandOver.max(now.nanoseconds, ordering: .relaxed) }
+    func expectHandoff(at now: Instant) { latestHandoff.max(now.nanoseconds, ordering: .relaxed) }
 
     /// Others may hold something of these slots that this node lacks.
     func unsettle(_ slots: SlotSet) {

@@ -8,21 +8,21 @@ import GridWire
 
 /// Questions about all keys of the cluster: one member after the other is asked for what it holds.
 struct ClusterQueries: ~Copyable {
-    typealias Key = GenerationalTable<Survey>.Key
+    typealias Key = GenerationalTable<PendingClusterQuery>.Key
 
     /// A question about all keys, while it is under way.
-    struct Survey: Sendable {
-        let id: SurveyID
+    struct PendingClusterQuery: Sendable {
+        let id: ClusterQueryID
         /// The ownership by which members are asked.
         var ownership: Ownership
-        var operation: SurveyOperation
+        var operation: ClusterQueryOperation
         /// Whether it has to pass a ``DeliveryBarrier`` before it takes keys of members that are not their primaries.
         var needsBarrier: Bool
     }
 
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
-    private var surveys = GenerationalTable<Survey>()
+    private var clusterQueries = GenerationalTable<PendingClusterQuery>()
     private var barrier: DeliveryBarrier
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
@@ -34,33 +34,41 @@ struct ClusterQueries: ~Copyable {
     var nextDeadline: Instant { barrier.nextDeadline }
 
     /// Requires that another question may be asked.
-    func checkCapacity(for survey: ClusterSurvey) throws(OperationFailure) {
-        switch survey {
-        case .snapshots, .custody: guard replica.acceptsRequests else { throw .shuttingDown }
+    func checkCapacity(for clusterQuery: ClusterQuery) throws(OperationFailure) {
+        switch clusterQuery {
+        case .snapshots, .syncStatus: guard replica.acceptsRequests else { throw .shuttingDown }
         default: try replica.checkIsServing()
         }
         guard replica.ownership.localIndex != nil else { throw .notReady }
         let maximum = configuration.maximumOperationCount
-        guard surveys.count < maximum else { throw .overloaded(pending: surveys.count, maximum: maximum) }
+        guard clusterQueries.count < maximum else {
+            throw .overloaded(pending: clusterQueries.count, maximum: maximum)
+        }
     }
 
-    /// Begins a survey; its answer is a ``CompletedSurvey``.
-    mutating func begin(_ id: SurveyID, _ survey: ClusterSurvey, over rpc: inout PeerRPC, at now: Moment) {
-        if case .delivery(let question) = survey { return barrier.begin(id, question, over: &rpc, at: now) }
+    /// Begins a survey; its answer is a ``CompletedQuery``.
+    mutating func begin(
+        _ id: ClusterQueryID, _ clusterQuery: ClusterQuery, over rpc: inout PeerRPC, at now: Moment
+    ) {
+        if case .delivery(let question) = clusterQuery {
+            return barrier.begin(id, question, over: &rpc, at: now)
+        }
         let ownership = replica.ownership
-        var (survey, share) = (survey, SlotSet?.none)
-        if case .share(let whole, let slots) = survey {
+        var (clusterQuery, share) = (clusterQuery, SlotSet?.none)
+        if case .share(let whole, let slots) = clusterQuery {
             let slots = slots ?? SlotSet(ownership.localSlots.sorted.filter(ownership.isPrimary))
             guard whole != .count, !slots.isEmpty else {
                 let findings = MemberReport(replica: replica).count(in: slots)
-                return rpc.effects.surveyed.append(CompletedSurvey(survey: id, result: .success(findings)))
+                return rpc.effects.completedQueries.append(
+                    CompletedQuery(clusterQuery: id, result: .success(findings)))
             }
-            (survey, share) = (whole, slots)
+            (clusterQuery, share) = (whole, slots)
         }
-        let operation = SurveyOperation(
-            survey, of: share, in: ownership.table, localKeyCount: replica.store.liveEntryCount)
-        let key = surveys.insert(
-            Survey(id: id, ownership: ownership, operation: operation, needsBarrier: barrier.isNeeded))
+        let operation = ClusterQueryOperation(
+            clusterQuery, of: share, in: ownership.table, localKeyCount: replica.store.liveEntryCount)
+        let key = clusterQueries.insert(
+            PendingClusterQuery(
+                id: id, ownership: ownership, operation: operation, needsBarrier: barrier.isNeeded))
         resume(key, over: &rpc, at: now)
     }
 
@@ -69,9 +77,9 @@ struct ClusterQueries: ~Copyable {
         if let answer { return advance(key, over: &rpc, at: now) { $0.receive(answer) } }
         // When it has left meanwhile, the others have what it had.
         let latest = replica.ownership
-        let isReplaced = surveys.update(key) { survey in
-            guard survey.ownership !== latest, latest.localIndex != nil else { return false }
-            survey.ownership = latest
+        let isReplaced = clusterQueries.update(key) { clusterQuery in
+            guard clusterQuery.ownership !== latest, latest.localIndex != nil else { return false }
+            clusterQuery.ownership = latest
             return true
         }
         advance(key, over: &rpc, at: now) { operation in
@@ -84,13 +92,13 @@ struct ClusterQueries: ~Copyable {
         _ answer: DeliveryBarrier.Answer?, from node: UInt16, at wait: DeliveryBarrier.Key,
         over rpc: inout PeerRPC, at now: Moment
     ) {
-        let survey = barrier.receive(answer, from: node, for: wait, over: &rpc, at: now)
-        resume(survey, over: &rpc, at: now)
+        let clusterQuery = barrier.receive(answer, from: node, for: wait, over: &rpc, at: now)
+        resume(clusterQuery, over: &rpc, at: now)
     }
 
     mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
-        for survey in barrier.reachedDeadline(over: &rpc, at: now) {
-            resume(survey, over: &rpc, at: now)
+        for clusterQuery in barrier.reachedDeadline(over: &rpc, at: now) {
+            resume(clusterQuery, over: &rpc, at: now)
         }
     }
 
@@ -99,15 +107,16 @@ struct ClusterQueries: ~Copyable {
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         let (request, link) = (message.header.request, message.link)
-        guard message.kind == DataKind.survey else {
+        guard message.kind == DataKind.clusterQuery else {
             return try barrier.serve(request, &reader, on: link, over: &rpc, at: now)
         }
         let answer = MemberReport(replica: replica).answer(try reader.readMemberQuestion(), at: now.wall)
-        rpc.reply(kind: DataKind.surveyAnswer, to: request, on: link, at: now) { $0.write(answer) }
+        rpc.reply(kind: DataKind.clusterQueryAnswer, to: request, on: link, at: now) { $0.write(answer) }
     }
 
     func checkInvariants() {
-        precondition(surveys.count <= configuration.maximumOperationCount, "\(surveys.count) surveys")
+        precondition(
+            clusterQueries.count <= configuration.maximumOperationCount, "\(clusterQueries.count) surveys")
     }
 
     // MARK: Steps
@@ -119,19 +128,20 @@ struct ClusterQueries: ~Copyable {
     /// Lets something happen to a survey and does what follows; what this node holds is looked up at once.
     private mutating func advance(
         _ key: Key, over rpc: inout PeerRPC, at now: Moment,
-        _ event: (inout SurveyOperation) -> SurveyOperation.Step
+        _ event: (inout ClusterQueryOperation) -> ClusterQueryOperation.Step
     ) {
         let report = MemberReport(replica: replica)
-        let advanced = surveys.update(key) { survey -> (SurveyOperation.Step?, Ownership) in
-            var step = event(&survey.operation)
+        let advanced = clusterQueries.update(key) {
+            clusterQuery -> (ClusterQueryOperation.Step?, Ownership) in
+            var step = event(&clusterQuery.operation)
             while case .ask(let member, let question) = step {
-                if question.takesKeysOfAnyOwner, exchange(&survey.needsBarrier, with: false) {
-                    return (nil, survey.ownership)
+                if question.takesKeysOfAnyOwner, exchange(&clusterQuery.needsBarrier, with: false) {
+                    return (nil, clusterQuery.ownership)
                 }
-                guard member == survey.ownership.localIndex else { break }
-                step = survey.operation.receive(report.answer(question, at: now.wall))
+                guard member == clusterQuery.ownership.localIndex else { break }
+                step = clusterQuery.operation.receive(report.answer(question, at: now.wall))
             }
-            return (step, survey.ownership)
+            return (step, clusterQuery.ownership)
         }
         guard let (step, ownership) = advanced else { return }
         switch step {
@@ -141,14 +151,14 @@ struct ClusterQueries: ~Copyable {
         where !ownership.hosts.contains(member) || !rpc.member(member, of: ownership, supports: .snapshots):
             receive(.snapshots([]), for: key, over: &rpc, at: now)
         case .ask(let member, .keyEvents) where !rpc.member(member, of: ownership, supports: .sharedKeyEvents):
-            finish(key, with: .success(SurveyFindings()), into: &rpc.effects)
+            finish(key, with: .success(ClusterQueryResults()), into: &rpc.effects)
         case .ask(let member, .clientReport)
         where !rpc.member(member, of: ownership, supports: .clientReports):
             receive(.serves(nil), for: key, over: &rpc, at: now)
         case .ask(let member, let question):
-            let purpose = PeerRequest.Purpose.survey(key)
+            let purpose = PeerRequest.Purpose.clusterQuery(key)
             let request = rpc.ask(
-                ownership.addresses[Int(member)], kind: DataKind.survey, purpose: purpose, at: now
+                ownership.addresses[Int(member)], kind: DataKind.clusterQuery, purpose: purpose, at: now
             ) { $0.write(question) }
             guard let request else { return receive(nil, for: key, over: &rpc, at: now) }
             rpc.set(.request(request), at: now.instant + configuration.readTimeout)
@@ -162,11 +172,11 @@ struct ClusterQueries: ~Copyable {
     }
 
     private mutating func finish(
-        _ key: Key, with result: Result<SurveyFindings, OperationFailure>,
+        _ key: Key, with result: Result<ClusterQueryResults, OperationFailure>,
         into effects: inout DataPlaneEffects
     ) {
-        guard let survey = surveys.remove(key) else { return }
-        effects.surveyed.append(CompletedSurvey(survey: survey.id, result: result))
+        guard let clusterQuery = clusterQueries.remove(key) else { return }
+        effects.completedQueries.append(CompletedQuery(clusterQuery: clusterQuery.id, result: result))
     }
 
 }
@@ -176,7 +186,7 @@ extension MemberQuestion {
         switch self {
         case .list(let question): question.isThorough
         case .draw, .count: true
-        case .clientAddress, .custody, .snapshots, .keyEvents, .load, .clientReport: false
+        case .clientAddress, .syncStatus, .snapshots, .keyEvents, .load, .clientReport: false
         }
     }
 }

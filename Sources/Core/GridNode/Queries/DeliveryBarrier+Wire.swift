@@ -14,14 +14,14 @@ private enum Flag {
 
 extension WireWriter {
     /// Ends the question of a barrier; a member of 0.3.0 skips it.
-    mutating func write(tallyTerms terms: ReplicaTally.Terms?) {
-        guard let terms else { return }
+    mutating func write(tallyTerms options: ReplicaTally.Terms?) {
+        guard let options else { return }
         write(
-            (terms.includesDirectWrites ? Flag.includesDirectWrites : 0)
-                | (terms.placement == nil ? 0 : Flag.hasPlacement))
-        writeCount(min(terms.wantedCount, ReplicaCount.everything.count))
-        write(terms.since.packed)
-        if let placement = terms.placement { write(placement) }
+            (options.includesDirectWrites ? Flag.includesDirectWrites : 0)
+                | (options.placement == nil ? 0 : Flag.hasPlacement))
+        writeCount(min(options.wantedCount, ReplicaCount.everything.count))
+        write(options.since.packed)
+        if let placement = options.placement { write(placement) }
     }
 
     /// Without a count, a final answer stands for all owners and any other for none, as in 0.3.0.

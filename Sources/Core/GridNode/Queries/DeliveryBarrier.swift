@@ -19,15 +19,15 @@ struct DeliveryBarrier: ~Copyable {
     /// Who waits.
     enum Waiter: Sendable {
         /// With the ``RecentWrites/removalCount`` at its beginning.
-        case survey(ClusterQueries.Key, removalCount: UInt64)
-        case user(SurveyID)
+        case clusterQuery(ClusterQueries.Key, removalCount: UInt64)
+        case user(ClusterQueryID)
         case peer(LinkID, request: UInt64)
     }
 
     /// What one member is asked about a client's writes.
     struct Question: Sendable {
         let node: UInt16
-        let terms: ReplicaTally.Terms
+        let options: ReplicaTally.Terms
         /// How many replicas hold them, whatever the member says.
         let knownCount: Int
     }
@@ -87,22 +87,23 @@ struct DeliveryBarrier: ~Copyable {
     var isNeeded: Bool { replica.recentWrites.removalCount > deliveredCount && !replica.slots.isAlone }
 
     /// Begins to wait for a survey; returns the survey if it may go on at once.
-    mutating func begin(for survey: ClusterQueries.Key, over rpc: inout PeerRPC, at now: Moment)
+    mutating func begin(for clusterQuery: ClusterQueries.Key, over rpc: inout PeerRPC, at now: Moment)
         -> ClusterQueries.Key?
     {
         let ownership = replica.ownership
         let others = ownership.others.filter { rpc.member($0, of: ownership, supports: .ordering) }
         let (removalCount, end) = (replica.recentWrites.removalCount, now.instant + patience)
         let wait = Wait(
-            waiter: .survey(survey, removalCount: removalCount), endsAt: end, givesUpAt: end,
+            waiter: .clusterQuery(clusterQuery, removalCount: removalCount), endsAt: end, givesUpAt: end,
             local: localPart(nil), questions: [], round: PeerRound(asking: others, in: ownership),
             result: .everything)
         return begin(wait, over: &rpc, at: now)
     }
 
-    /// Begins to wait for a user, whose answer is a ``CompletedSurvey``.
-    mutating func begin(_ id: SurveyID, _ question: ReplicaQuestion, over rpc: inout PeerRPC, at now: Moment)
-    {
+    /// Begins to wait for a user, whose answer is a ``CompletedQuery``.
+    mutating func begin(
+        _ id: ClusterQueryID, _ question: ReplicaQuestion, over rpc: inout PeerRPC, at now: Moment
+    ) {
         let ownership = replica.ownership
         var questions: [Question] = []
         var result = ReplicaCount(count: 0, isFinal: true)
@@ -123,7 +124,7 @@ struct DeliveryBarrier: ~Copyable {
         // Members that wait until the end still have to tell how far they have come.
         let wait = Wait(
             waiter: .user(id), endsAt: end, givesUpAt: end + patience,
-            local: own.map { localPart($0.terms) } ?? .finished, questions: questions,
+            local: own.map { localPart($0.options) } ?? .finished, questions: questions,
             round: PeerRound(asking: others, in: ownership), result: result)
         _ = begin(wait, over: &rpc, at: now)
     }
@@ -134,9 +135,9 @@ struct DeliveryBarrier: ~Copyable {
         at now: Moment
     ) throws(WireError) {
         let time = reader.remainingByteCount > 0 ? .milliseconds(try reader.readUInt32()) : patience * 3 / 4
-        let (terms, end) = (try reader.readTallyTerms(), now.instant + min(time, Self.longestWait))
+        let (options, end) = (try reader.readTallyTerms(), now.instant + min(time, Self.longestWait))
         let wait = Wait(
-            waiter: .peer(link, request: request), endsAt: end, givesUpAt: end, local: localPart(terms),
+            waiter: .peer(link, request: request), endsAt: end, givesUpAt: end, local: localPart(options),
             questions: [], round: PeerRound(asking: [], in: replica.ownership), result: .everything)
         _ = begin(wait, over: &rpc, at: now)
     }
@@ -156,12 +157,12 @@ struct DeliveryBarrier: ~Copyable {
 
     /// Returns the surveys that may go on.
     mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) -> [ClusterQueries.Key] {
-        var surveys: [ClusterQueries.Key] = []
+        var clusterQueries: [ClusterQueries.Key] = []
         while let key = timetable.takeDue(at: now.instant) {
-            if let survey = advance(key, over: &rpc, at: now) { surveys.append(survey) }
+            if let clusterQuery = advance(key, over: &rpc, at: now) { clusterQueries.append(clusterQuery) }
             lookAgain(at: key, after: now.instant)
         }
-        return surveys
+        return clusterQueries
     }
 
     /// Whom to ask about the writes of a client; `nil` if some may have been lost with a member that failed.
@@ -174,13 +175,14 @@ struct DeliveryBarrier: ~Copyable {
             let knownCount = max(source.confirmedCount, holdsCopies(of: source, in: ownership) ? 1 : 0)
             for node in member.map({ [$0] }) ?? ownership.hosts.map(Int.init) {
                 let other = questions[node]
-                let terms = ReplicaTally.Terms(
+                let options = ReplicaTally.Terms(
                     wantedCount: question.wantedCount,
-                    since: min(other?.terms.since ?? source.since, source.since),
+                    since: min(other?.options.since ?? source.since, source.since),
                     includesDirectWrites: question.includesDirectWrites,
-                    placement: member == nil ? ownership.ordering.fingerprint : other?.terms.placement)
+                    placement: member == nil ? ownership.ordering.fingerprint : other?.options.placement)
                 questions[node] = Question(
-                    node: UInt16(node), terms: terms, knownCount: min(other?.knownCount ?? .max, knownCount))
+                    node: UInt16(node), options: options,
+                    knownCount: min(other?.knownCount ?? .max, knownCount))
             }
         }
         return questions.compactMap { $0 }
@@ -201,11 +203,11 @@ struct DeliveryBarrier: ~Copyable {
             && !replica.store.hasEvicted && replica.statistics.refusedEntryCount == 0
     }
 
-    private func localPart(_ terms: ReplicaTally.Terms?) -> LocalPart {
-        guard let terms else {
+    private func localPart(_ options: ReplicaTally.Terms?) -> LocalPart {
+        guard let options else {
             return .keys(replica.ownership.outboxes.compactMap { $0 }.map { ($0, $0.mark) })
         }
-        return .replicas(ReplicaTally(terms, at: replica), wantedCount: terms.wantedCount)
+        return .replicas(ReplicaTally(options, at: replica), wantedCount: options.wantedCount)
     }
 
     private mutating func begin(_ wait: Wait, over rpc: inout PeerRPC, at now: Moment) -> ClusterQueries.Key?
@@ -228,7 +230,7 @@ struct DeliveryBarrier: ~Copyable {
             rpc.ask(addresses[Int(node)], kind: DataKind.barrier, purpose: .barrier(key, node: node), at: now)
             {
                 $0.write(UInt32(time.wholeNanoseconds / 1_000_000))
-                $0.write(tallyTerms: questions.first { $0.node == node }?.terms)
+                $0.write(tallyTerms: questions.first { $0.node == node }?.options)
             }.map { [$0] }
         }
         if let count = advance(&wait.local, isOver: wait.endsAt <= now.instant) {
@@ -245,18 +247,18 @@ struct DeliveryBarrier: ~Copyable {
         let result = wait.result
         switch wait.waiter {
         case .user(let id):
-            var findings = SurveyFindings()
+            var findings = ClusterQueryResults()
             findings.replicas = result
-            rpc.effects.surveyed.append(CompletedSurvey(survey: id, result: .success(findings)))
+            rpc.effects.completedQueries.append(CompletedQuery(clusterQuery: id, result: .success(findings)))
             return nil
         case .peer(let link, let request):
             rpc.reply(kind: DataKind.barrierAnswer, to: request, on: link, at: now) {
                 $0.write(barrierAnswer: result)
             }
             return nil
-        case .survey(let survey, let removalCount):
+        case .clusterQuery(let clusterQuery, let removalCount):
             deliveredCount = max(deliveredCount, removalCount)
-            return survey
+            return clusterQuery
         }
     }
 

@@ -16,7 +16,7 @@ struct FlushCoordinator: ~Copyable {
     typealias Key = GenerationalTable<Flush>.Key
 
     struct Flush: Sendable {
-        let id: SurveyID
+        let id: ClusterQueryID
         let space: KeySpace?
         /// Names the flush to the members.
         let name: HybridTimestamp
@@ -46,14 +46,15 @@ struct FlushCoordinator: ~Copyable {
 
     var nextDeadline: Instant { timetable.next }
 
-    /// Begins to flush a key space, or all; the answer is a ``CompletedSurvey``.
-    mutating func begin(_ id: SurveyID, of space: KeySpace?, over rpc: inout PeerRPC, at now: Moment) {
+    /// Begins to flush a key space, or all; the answer is a ``CompletedQuery``.
+    mutating func begin(_ id: ClusterQueryID, of space: KeySpace?, over rpc: inout PeerRPC, at now: Moment) {
         let round = roundOfEverybody()
         guard round.waitingNodes.allSatisfy({ rpc.member($0, of: round.ownership, supports: .flushFences) })
         else {
-            var findings = SurveyFindings()
+            var findings = ClusterQueryResults()
             findings.isUnsupported = true
-            return rpc.effects.surveyed.append(CompletedSurvey(survey: id, result: .success(findings)))
+            return rpc.effects.completedQueries.append(
+                CompletedQuery(clusterQuery: id, result: .success(findings)))
         }
         let name = replica.clock.stamp(at: now.wall)
         hold(for: name, at: now)
@@ -129,7 +130,7 @@ struct FlushCoordinator: ~Copyable {
         }
         flushes[key] = flush
         guard flush.fences != nil && flush.round.isOver || flush.endsAt <= now.instant else { return }
-        var result = Result<SurveyFindings, OperationFailure>.success(SurveyFindings())
+        var result = Result<ClusterQueryResults, OperationFailure>.success(ClusterQueryResults())
         if !flush.round.isOver || flush.fences == nil {
             result = .failure(
                 .timedOut(
@@ -139,7 +140,7 @@ struct FlushCoordinator: ~Copyable {
         }
         flush.round.giveUp(over: &rpc)
         flushes.remove(key)
-        rpc.effects.surveyed.append(CompletedSurvey(survey: flush.id, result: result))
+        rpc.effects.completedQueries.append(CompletedQuery(clusterQuery: flush.id, result: result))
     }
 
     private func ask(
@@ -166,13 +167,14 @@ struct FlushCoordinator: ~Copyable {
     }
 
     private func hold(for name: HybridTimestamp, at now: Moment) {
-        replica.primacy.hold(for: name, until: now.instant + configuration.patience * 3 / 2, at: now.instant)
+        replica.primaryState.hold(
+            for: name, until: now.instant + configuration.patience * 3 / 2, at: now.instant)
         // What is being decided at this moment is stamped before the clock is read.
         replica.store.waitForWriters()
     }
 
     private func raise(_ fences: FlushFences, for name: HybridTimestamp, at now: Moment) -> Bool {
-        defer { replica.primacy.hold(for: name, until: now.instant, at: now.instant) }
+        defer { replica.primaryState.hold(for: name, until: now.instant, at: now.instant) }
         return replica.raise(fences, at: now.wall)
     }
 

@@ -23,42 +23,42 @@ struct MemberReport {
         case .count: .counted(replica.store.usage(of: .zero).entryCount)
         case .draw(let draw): .drawn(KeyListing(of: replica.store).anyKey(draw, at: wall))
         case .clientAddress: .serves(replica.clients.address)
-        case .custody: .owns(custody)
+        case .syncStatus: .owns(syncStatus)
         case .load: .load(replica.load)
         case .snapshots(let bytes): .snapshots(replica.snapshots.answer(bytes))
         }
     }
 
     /// How many keys of key space 0 are in `slots`, which only their owner can say.
-    func count(in slots: SlotSet) -> SurveyFindings {
+    func count(in slots: SlotSet) -> ClusterQueryResults {
         guard slots.subtracting(replica.ownership.localSlots).isEmpty else {
-            var findings = SurveyFindings()
+            var findings = ClusterQueryResults()
             findings.isUnsupported = true
             return findings
         }
         let store = replica.store
-        return SurveyFindings(
+        return ClusterQueryResults(
             keyCount: slots.count == KeySlot.count
                 ? store.usage(of: .zero).entryCount : KeyCensus(of: store).entryCount(in: slots))
     }
 
-    fileprivate var custody: Custody {
-        var custody = Custody(
+    fileprivate var syncStatus: SyncStatus {
+        var syncStatus = SyncStatus(
             placement: replica.ownership.table.fingerprint, ownedSlotCount: replica.slots.ownedCount,
-            settledSlotCount: replica.slots.settledCount, wasSettled: replica.slots.wasSettled,
+            settledSlotCount: replica.slots.syncedCount, wasSynced: replica.slots.wasSynced,
             isLeaving: replica.isLeaving || !replica.acceptsRequests,
             expectsChange: replica.isPlacementDue)
-        custody.lacksCopies = replica.slots.incompleteCount > 0
-        custody.hasOverflow = replica.ownership.outboxes.contains {
-            $0?.missingSlots(includingHandOvers: false).isEmpty == false
+        syncStatus.lacksCopies = replica.slots.incompleteCount > 0
+        syncStatus.hasOverflow = replica.ownership.outboxes.contains {
+            $0?.missingSlots(includingHandoffs: false).isEmpty == false
         }
         // Without one member the others own more, unless each owns everything already.
         let (table, store) = (replica.ownership.table, replica.store)
         let count = table.members.count
-        custody.lacksRoom =
+        syncStatus.lacksRoom =
             count > table.ownerCount
             && Admission(of: store).pinnedByteCount * count > store.memoryLimitInBytes / 16 * 15 * (count - 1)
-        return custody
+        return syncStatus
     }
 
     private func page(for question: KeyListQuestion, at wall: WallTime) -> KeyPage {
@@ -67,7 +67,7 @@ struct MemberReport {
         // Owners evict independently, so the others may serve keys that the first one lacks.
         let isEvicting = store.hasEvicted
         let hasEverything =
-            replica.slots.settledCount == replica.slots.ownedCount
+            replica.slots.syncedCount == replica.slots.ownedCount
             && (ownership.table.ownerCount == 1 || !isEvicting)
         var page = KeyPage(isComplete: isInPlace && ownership.localIndex != nil && hasEverything)
         let listsEverything = question.isThorough || !page.isComplete
@@ -102,14 +102,14 @@ extension Replica {
         load.entryCount = UInt64(clamping: held.liveEntryCount)
         load.memoryByteCount = UInt64(clamping: held.accountedByteCount)
         load.memoryLimitInBytes = UInt64(clamping: store.memoryLimitInBytes)
-        load.hitCount = held.hitCount + hotCache.hitCount
+        load.hitCount = held.hitCount + nearCache.hitCount
         load.missCount = held.missCount
         load.acceptedWriteCount = statistics.acceptedWriteCount
         load.evictionCount = held.evictionCount
         load.roundTrips = ownership.proximity.zones.compactMap { report in
             report.roundTrip.map { MemberLoad.RoundTrip(zone: report.zone, duration: $0) }
         }
-        var health = MemberHealth(custody: MemberReport(replica: self).custody)
+        var health = MemberHealth(syncStatus: MemberReport(replica: self).syncStatus)
         health.hotKeys = store.hotKeys(limit: MemberHealth.maximumHotKeyCount).map {
             MemberHealth.HotKey(named: $0.key, sampledCount: $0.sampledCount)
         }

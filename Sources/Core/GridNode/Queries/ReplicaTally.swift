@@ -22,16 +22,16 @@ struct ReplicaTally: Sendable {
     /// How long after its stamp a placement may still not be published.
     static let publicationTime = Duration.seconds(1)
 
-    private let terms: Terms
+    private let options: Terms
     /// When the tally began, while direct writes from before may still end up in an outbox.
     private var directWrites: UInt64?
     private var marked: (ownership: Ownership, marks: [UInt64])?
     /// Whether the latest count had to go through slots, which is too dear to repeat every millisecond.
     private(set) var awaitsSlots = false
 
-    init(_ terms: Terms, at replica: Replica) {
-        self.terms = terms
-        directWrites = terms.includesDirectWrites ? replica.directWrites.moment : nil
+    init(_ options: Terms, at replica: Replica) {
+        self.options = options
+        directWrites = options.includesDirectWrites ? replica.directWrites.moment : nil
     }
 
     mutating func count(at replica: Replica) -> ReplicaCount {
@@ -39,11 +39,11 @@ struct ReplicaTally: Sendable {
         directWrites = nil
         let ownership = replica.ownership
         // Later writes go to the present owners by key.
-        let includesHandOvers =
-            terms.placement != nil || terms.since.wall <= ownership.placedAt.wall + Self.publicationTime
+        let includesHandoffs =
+            options.placement != nil || options.since.wall <= ownership.placedAt.wall + Self.publicationTime
         // Handoffs are queued after their placement is published.
-        guard !includesHandOvers || !replica.isPlacementDue,
-            terms.placement.map({ $0 == ownership.ordering.fingerprint }) ?? true
+        guard !includesHandoffs || !replica.isPlacementDue,
+            options.placement.map({ $0 == ownership.ordering.fingerprint }) ?? true
         else { return .unknown }
         if marked?.ownership !== ownership { marked = (ownership, ownership.outboxes.map { $0?.mark ?? 0 }) }
 
@@ -51,11 +51,11 @@ struct ReplicaTally: Sendable {
         for case let (member, outbox?) in ownership.outboxes.enumerated() {
             let mark = marked?.marks[member] ?? 0
             let isDelivered =
-                terms.placement == nil
+                options.placement == nil
                 ? outbox.hasDeliveredKeys(before: mark) : outbox.hasDelivered(before: mark)
-            let slots = outbox.missingSlots(includingHandOvers: includesHandOvers)
+            let slots = outbox.missingSlots(includingHandoffs: includesHandoffs)
             // Asked last, because a refusal is noted before its batch counts as delivered.
-            if outbox.hasLostChange(after: terms.since) {
+            if outbox.hasLostChange(after: options.since) {
                 short.append(UInt16(member))
             } else if !isDelivered || !slots.isEmpty {
                 isFinal = false

@@ -20,8 +20,8 @@ package struct TracedRequest: Hashable, Sendable {
 }
 
 extension TracedRequest.Kind {
-    init(_ decision: Decision) {
-        switch decision {
+    init(_ operation: KeyOperation) {
+        switch operation {
         case .update(let update): self = update.isBlind ? .write : .update
         case .transaction: self = .transaction
         case .read: self = .read
@@ -31,7 +31,7 @@ extension TracedRequest.Kind {
     /// The kind of a request that is made for a client; `nil` for other messages.
     init?(messageKind: UInt8) {
         switch messageKind {
-        case DataKind.read, DataKind.boundedRead, DataKind.inquiry: self = .read
+        case DataKind.read, DataKind.boundedRead, DataKind.replicaQuery: self = .read
         case DataKind.replicate: self = .write
         case DataKind.update: self = .update
         case DataKind.transaction: self = .transaction

@@ -21,7 +21,7 @@ struct PartialAnswer {
         at wall: WallTime, isTooLarge: (_ byteCount: Int) -> Bool
     ) {
         // Looked up before the store: what a handoff brings in between must not be reported as missing.
-        answer = .nothing(isSettled: replica.isSettled(slot))
+        answer = .nothing(isSynced: replica.isSynced(slot))
         let (store, fingerprint) = (replica.store, replica.fingerprint(of: key))
         func take(_ metadata: EntryMetadata, _ bytes: Span<UInt8>, of byteCount: Int?, by held: inout Self) {
             guard !isTooLarge(bytes.count) else { return held.withheldByteCount = bytes.count }

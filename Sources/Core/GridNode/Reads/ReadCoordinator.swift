@@ -32,7 +32,7 @@ struct ReadCoordinator: ~Copyable {
         /// Whether people want to know what one owner holds, deletions included.
         var isInspection = false
         /// Whether the owner is to tell when the key changes.
-        var wantsNews = false
+        var wantsInvalidation = false
         /// Whether the caller would begin it again; see ``RequestPostponement``.
         var mayBePostponed = false
         var trace: TraceContext?
@@ -57,7 +57,7 @@ struct ReadCoordinator: ~Copyable {
         let slot: KeySlot
         /// Node indexes refer to it.
         var ownership: Ownership
-        let kinshipRevision: UInt32
+        let historyCheckRevision: UInt32
         /// `nil` only while it takes an event.
         var operation: ReadOperation?
         var requests: [PeerRequest.Key] = []
@@ -137,7 +137,8 @@ struct ReadCoordinator: ~Copyable {
     ) {
         let slot = KeySlot(of: query.key.span)
         var read = Read(
-            query: query, slot: slot, ownership: ownership, kinshipRevision: replica.kinship.revision)
+            query: query, slot: slot, ownership: ownership,
+            historyCheckRevision: replica.historyCheck.revision)
         var operation = operation(
             for: &read, avoiding: avoided, hasTime: now.instant < end, over: rpc, at: now)
         if let byteCount = read.withheldByteCount { return rpc.postpone(query.id, byteCount: byteCount) }
@@ -154,7 +155,7 @@ struct ReadCoordinator: ~Copyable {
         if operation.missingOwner != nil {
             timetable.add((key, .supervisePrimary), at: now.instant + configuration.probeDelay)
         }
-        if rpc.spansZones, ownership.owns(slot), !replica.isSettled(slot) {
+        if rpc.spansZones, ownership.owns(slot), !replica.isSynced(slot) {
             timetable.add((key, .hurry), at: now.instant)
         } else {
             timetable.add((key, .hedge), at: now.instant + hedging.delay(after: first, ownership))
@@ -163,23 +164,24 @@ struct ReadCoordinator: ~Copyable {
     }
 
     /// Begins a read that the primary has not answered: any owner may now.
-    mutating func begin(degraded order: Order, over rpc: inout PeerRPC, at now: Moment) {
-        guard case .user(let id) = order.client else { return }
+    mutating func begin(degraded forwarded: ForwardedRequest, over rpc: inout PeerRPC, at now: Moment) {
+        guard case .user(let id) = forwarded.client else { return }
         let ownership = replica.ownership
-        let primary = ownership.table.primary(of: order.slot).map { ownership.addresses[Int($0)] }
+        let primary = ownership.table.primary(of: forwarded.slot).map { ownership.addresses[Int($0)] }
         let avoided = primary.flatMap { rpc.isSilent($0, at: now) ? $0 : nil }
-        var written = replica.recentWrites.exactVersion(ofKey: order.decision.key, at: replica, now.wall)
+        var written = replica.recentWrites.exactVersion(ofKey: forwarded.operation.key, at: replica, now.wall)
         // A congested link can be silent for a while, too. Reads of what only the primary has must not fail for longer than writes do.
         if let avoided, let start = rpc.links.probeStart(at: avoided),
             start + configuration.silenceLimit * 3 <= now.instant,
-            written?.origin == ownership.primaryOrigin(of: order.slot)
+            written?.origin == ownership.primaryOrigin(of: forwarded.slot)
         {
             written = nil
         }
         let query = Query(
-            id: id, key: order.decision.key, part: order.terms.part, ownWrite: written, isDegraded: true,
-            wantsNews: order.terms.wantsNews, trace: order.trace)
-        begin(query, under: ownership, until: order.endsAt, avoiding: avoided, over: &rpc, at: now)
+            id: id, key: forwarded.operation.key, part: forwarded.options.part, ownWrite: written,
+            isDegraded: true,
+            wantsInvalidation: forwarded.options.wantsInvalidation, trace: forwarded.trace)
+        begin(query, under: ownership, until: forwarded.endsAt, avoiding: avoided, over: &rpc, at: now)
     }
 
     /// Begins to read what one member holds; nobody else is asked, and nothing is repaired.
@@ -196,7 +198,7 @@ struct ReadCoordinator: ~Copyable {
         let key = reads.insert(
             Read(
                 query: query, slot: KeySlot(of: query.key.span), ownership: ownership,
-                kinshipRevision: replica.kinship.revision, operation: operation))
+                historyCheckRevision: replica.historyCheck.revision, operation: operation))
         timetable.add((key, .expire), at: now.instant + configuration.readTimeout)
         perform(first, of: key, over: &rpc, at: now)
     }
@@ -215,12 +217,12 @@ struct ReadCoordinator: ~Copyable {
             _ = reads.update(key) { $0.note(answer, wholeByteCount: byteCount) }
         }
         guard let (ownership, slot) = reads.read(key, { ($0.ownership, $0.slot) }) else { return }
-        guard marks.isEmpty || replica.kinship.trusts(marks) else {
+        guard marks.isEmpty || replica.historyCheck.trusts(marks) else {
             return fail(node, for: key, over: &rpc, at: now)
         }
         hedging.noteAnswer(of: node, in: ownership, after: now.instant.elapsed(since: sentAt))
         // Between zones there is no time to ask the members in turn for a slot that is not synced.
-        if rpc.spansZones, answer == .nothing(isSettled: false) {
+        if rpc.spansZones, answer == .nothing(isSynced: false) {
             timetable.add((key, .hurry), at: now.instant)
         }
         // Former owners are asked on purpose.
@@ -340,7 +342,7 @@ struct ReadCoordinator: ~Copyable {
                     tracedBy: query.trace, at: now
                 ) { writer in
                     writer.writeCountedBytes(query.key.span)
-                    writer.write(UInt8(query.wantsNews ? 1 : 0))
+                    writer.write(UInt8(query.wantsInvalidation ? 1 : 0))
                     if !query.part.isWhole || query.mayBePostponed { writer.write(query.part) }
                     if query.mayBePostponed { writer.write(UInt8(1)) }
                 }

@@ -23,8 +23,8 @@ struct ReadRepair: Sendable {
     ) -> UInt64 {
         // This node may have given the entry up since it looked at it.
         guard
-            replica.kinship.isCurrent(read.kinshipRevision)
-                || !replica.kinship.isOld(form.metadata.version, at: now.wall)
+            replica.historyCheck.isCurrent(read.historyCheckRevision)
+                || !replica.historyCheck.isOld(form.metadata.version, at: now.wall)
         else { return 0 }
         // The elements of a large collection are left to anti-entropy.
         guard !form.isOutline else { return 0 }

@@ -15,7 +15,7 @@ struct ReadRouter {
         /// The primary is asked when no other owner is sure to have what this node's users have written; a nearer one is tried first.
         ///
         /// The answer is kept under the ticket, if there is one; with `copies` this node needs leases from the primary and that owner.
-        case remote(ReadSource, NearRoute?, HotCache.Ticket, copies: Bool)
+        case remote(ReadSource, NearRoute?, NearCache.Ticket, copies: Bool)
     }
 
     let replica: Replica
@@ -31,7 +31,7 @@ struct ReadRouter {
         // Whoever wants more than one answer, or a certain version, wants no near copy either.
         let slot = fingerprint.slot
         let isPlain = if case .one = level { floor == nil } else { false }
-        let copies = isPlain && replica.hotCache.isEnabled && !ownership.owns(slot)
+        let copies = isPlain && replica.nearCache.isEnabled && !ownership.owns(slot)
         if copies, let entry = replica.nearCopy(ofKey: key, at: now) { return .answered(.found(entry)) }
         if ownership.owns(slot), level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 {
             switch replica.localAnswer(forKey: key, fingerprint, part: part, at: now.wall) {
@@ -43,11 +43,11 @@ struct ReadRouter {
         }
         guard isPlain else { return .remote(.owners(level), nil, 0, copies: false) }
         guard !replica.readsFromPrimary else { return .remote(.primary, nil, 0, copies: copies) }
-        var (ticket, source) = (HotCache.Ticket(0), UInt16?.none)
+        var (ticket, source) = (NearCache.Ticket(0), UInt16?.none)
         // Reserved before the recent writes are looked at: a write is noted there before it removes the reservation.
         if copies, part.isWhole, let primary = ownership.table.primary(of: slot) {
             let neighbor = ownership.neighbor(in: slot)
-            ticket = replica.hotCache.reserve(
+            ticket = replica.nearCache.reserve(
                 key, from: ownership.copySources[Int(neighbor ?? primary)],
                 behind: neighbor == nil ? nil : ownership.copySources[Int(primary)], at: now.instant)
             if ticket != 0 { source = neighbor ?? primary }
@@ -80,7 +80,7 @@ struct ReadRouter {
         let slot = KeySlot(of: key)
         // Looked up before the store: who ceases to be an owner in between may miss the newest write.
         let isOwner = replica.countsAsOwner(of: slot)
-        let marks = replica.kinship.marks
+        let marks = replica.historyCheck.marks
         // The answer is stamped after that: whoever writes because of what it holds must not do so with an earlier stamp.
         let held = PartialAnswer(part, ofKey: key, in: slot, at: replica, countsAsRead: true, at: now.wall) {
             mayBePostponed && $0 > 0
@@ -99,7 +99,7 @@ struct ReadRouter {
         {
             answer = answer.withoutLabel
         }
-        let isOld = answer.form.map { replica.kinship.isOld($0.metadata.version, at: now.wall) } ?? false
+        let isOld = answer.form.map { replica.historyCheck.isOld($0.metadata.version, at: now.wall) } ?? false
         rpc.reply(kind: DataKind.readAnswer, to: message.header.request, on: message.link, at: now) {
             $0.write(answer)
             $0.write(ownerMark: isOwner)

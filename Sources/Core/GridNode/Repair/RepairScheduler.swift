@@ -63,7 +63,7 @@ struct RepairScheduler: Sendable {
     private var lastComparisons = SlotSet()
     /// What a check found that is to be repeated, and when.
     private var firstLook: (differing: SlotSet, at: Moment)?
-    private var patience = BatchPatience()
+    private var patience = RetransmissionTimeout()
     /// The store keeps its digests once it has them, and to ask it takes the lock of every shard.
     private var hasDigests = false
 
@@ -157,22 +157,22 @@ struct RepairScheduler: Sendable {
                 comparison.slots.begin(repairing: batch.slots)
                 return true
             }
-            let isHandOver = batch.reason == .handOver
-            if isHandOver {
+            let isHandoff = batch.reason == .handoff
+            if isHandoff {
                 // Looked up before the store: another thread may receive the rest of a slot in between.
-                let synced = replica.slots.settled(among: batch.slots)
-                outbox.noteHandOver(unsynced: batch.slots.subtracting(synced))
+                let synced = replica.slots.synced(among: batch.slots)
+                outbox.noteHandoff(unsynced: batch.slots.subtracting(synced))
             }
             let digests = replica.store.digests(asOf: WallTime(milliseconds: 0))
             let vetoed = vetoes.vetoes(against: outbox, in: batch.slots).map(\.slot)
             let filled = digests.filled(among: batch.slots).union(SlotSet(vetoed))
-            outbox.finishComparison(ofEmpty: batch.slots.subtracting(filled), isHandOver: isHandOver)
+            outbox.finishComparison(ofEmpty: batch.slots.subtracting(filled), isHandoff: isHandoff)
             guard !filled.isEmpty else { continue }
             // Whatever has not ended yet counts.
             comparison.cutoff = now.wall
             comparison.slots.begin(
-                comparing: filled, digests: digests, isHandOver: isHandOver, lostAt: outbox.lostAt,
-                hottest: isHandOver && configuration.handsOverHottestFirst
+                comparing: filled, digests: digests, isHandoff: isHandoff, lostAt: outbox.lostAt,
+                hottest: isHandoff && configuration.handsOffHottestFirst
                     ? replica.store.hotKeys(limit: .max).map { KeySlot(of: $0.key.span) } : [])
             return true
         }
@@ -220,7 +220,7 @@ struct RepairScheduler: Sendable {
                 ComparisonPause(of: slot, keyCount: keys.keyCount, comparedAt: last.beganAt))
         }
         if !keys.hasSent, !keys.hasWithheld { outbox.forgetRefusal(in: slot) }
-        finish(slot, isHandOver: keys.isHandOver, with: SlotDifference(), isRepaired: !keys.hasSent)
+        finish(slot, isHandoff: keys.isHandoff, with: SlotDifference(), isRepaired: !keys.hasSent)
         return nil
     }
 
@@ -286,7 +286,7 @@ struct RepairScheduler: Sendable {
     /// The veto in a slot that this node has lost lasts until its cleanup.
     private mutating func reviewMissed(differing: [KeySlot]) {
         var missed = outbox.missed.slots.subtracting(comparison.undelivered)
-        guard !missed.isEmpty, !outbox.isHandingOver else { return }
+        guard !missed.isEmpty, !outbox.isHandingOff else { return }
         // A third owner whose repair is unfinished could still pass an outdated value on.
         for case let other? in replica.ownership.outboxes
         where other !== outbox && other.missing.slotCount > 0 {
@@ -335,13 +335,13 @@ struct RepairScheduler: Sendable {
         var outcomes = found
         let comparesKeys = rpc.member(behind: outbox, in: replica.ownership, supports: .keyComparisons)
         for index in outcomes.indices where outcomes[index].difference.isUnknown {
-            let (slot, isHandOver) = (outcomes[index].slot, outcomes[index].isHandOver)
+            let (slot, isHandoff) = (outcomes[index].slot, outcomes[index].isHandoff)
             guard comparesKeys else {
                 outcomes[index].difference = resend(slot, at: now.wall)
                 continue
             }
             let latest = comparison.reason == .repair ? replica.clock.latest : nil
-            let keys = KeyComparison(of: slot, isHandOver: isHandOver, lostAt: outbox.lostAt, upTo: latest)
+            let keys = KeyComparison(of: slot, isHandoff: isHandoff, lostAt: outbox.lostAt, upTo: latest)
             comparison.large.append((keys, now.wall))
         }
         return outcomes.filter { !$0.difference.isUnknown }
@@ -375,7 +375,7 @@ struct RepairScheduler: Sendable {
             } else {
                 finish(outcome)
             }
-            if !outcome.isHandOver { replica.counters.count(.repaired, times: difference.toSend.count) }
+            if !outcome.isHandoff { replica.counters.count(.repaired, times: difference.toSend.count) }
             // Who hands a slot over may find that its new owner has more already, and has no use for it.
             guard difference.toRequest != .nothing, replica.owns(outcome.slot) else { continue }
             replica.counters.count(.repaired, times: difference.toRequest.count)
@@ -409,24 +409,24 @@ struct RepairScheduler: Sendable {
         let (slot, difference) = (outcome.slot, outcome.difference)
         if let range = outcome.range {
             return outbox.finishComparison(
-                of: slot, in: range, isHandOver: outcome.isHandOver, lacking: difference.toSend,
+                of: slot, in: range, isHandoff: outcome.isHandoff, lacking: difference.toSend,
                 mayReplace: difference.mayReplace)
         }
         if difference.toSend == .nothing, difference.withheld == .nothing { outbox.forgetRefusal(in: slot) }
         // An owner that has discarded the whole slot holds nothing outdated either.
         let isRepaired = difference.toSend == .nothing || difference.doubtful == .everything
-        finish(slot, isHandOver: outcome.isHandOver, with: difference, isRepaired: isRepaired)
+        finish(slot, isHandoff: outcome.isHandoff, with: difference, isRepaired: isRepaired)
     }
 
     /// `isRepaired`: whether the other owner holds no older version of a key than this node.
     private mutating func finish(
-        _ slot: KeySlot, isHandOver: Bool, with difference: SlotDifference, isRepaired: Bool
+        _ slot: KeySlot, isHandoff: Bool, with difference: SlotDifference, isRepaired: Bool
     ) {
-        if !isHandOver, isRepaired, lastComparisons.remove(slot) { outbox.forgetMissed(SlotSet([slot])) }
+        if !isHandoff, isRepaired, lastComparisons.remove(slot) { outbox.forgetMissed(SlotSet([slot])) }
         // The owner adopts a veto, so that it takes the value from no third one.
         let hasVeto = outbox.missed.veto(in: slot, evictedStamp: vetoes.stamp) != 0
         outbox.finishComparison(
-            of: slot, isHandOver: isHandOver, lacking: difference.toSend, mayReplace: difference.mayReplace,
+            of: slot, isHandoff: isHandoff, lacking: difference.toSend, mayReplace: difference.mayReplace,
             hasVeto: hasVeto)
     }
 }

@@ -61,5 +61,5 @@ package final class ChangeWatch: Sendable {
     }
 
     /// The hash by which changes of `key` are told.
-    package static func hash(of key: Span<UInt8>) -> UInt64 { HotCache.hash(of: key) }
+    package static func hash(of key: Span<UInt8>) -> UInt64 { NearCache.hash(of: key) }
 }

@@ -4,7 +4,7 @@ import Synchronization
 enum Lifecycle: UInt8, AtomicRepresentable, Sendable {
     case serving
     /// It hands over what it owns, and the others have not been told that it leaves.
-    case handingOver
+    case handingOff
     /// The same, and it refuses its users.
     case closing
     /// It has said good-bye, or another process has its name.
@@ -16,16 +16,16 @@ enum Lifecycle: UInt8, AtomicRepresentable, Sendable {
         case acceptRequests
     }
 
-    var acceptsRequests: Bool { rawValue <= Self.handingOver.rawValue }
+    var acceptsRequests: Bool { rawValue <= Self.handingOff.rawValue }
 
-    var isLeaving: Bool { self == .handingOver || self == .closing }
+    var isLeaving: Bool { self == .handingOff || self == .closing }
 
     func after(_ event: Event) -> Lifecycle {
         switch event {
-        case .beginLeaving: acceptsRequests ? .handingOver : .closing
+        case .beginLeaving: acceptsRequests ? .handingOff : .closing
         case .announceLeaving: acceptsRequests ? .serving : .stopped
         case .refuseRequests: isLeaving ? .closing : .stopped
-        case .acceptRequests: isLeaving ? .handingOver : .serving
+        case .acceptRequests: isLeaving ? .handingOff : .serving
         }
     }
 }

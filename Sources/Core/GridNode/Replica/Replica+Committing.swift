@@ -18,7 +18,7 @@ extension Replica {
         /// The entry, when it is not held here.
         package let carried: StoredForm?
         /// The outboxes that bring the news to members with a copy, and whose flusher must be woken.
-        let wokenByNews: [Outbox]
+        let wokenByInvalidation: [Outbox]
         var delta: PriorVersion?
     }
 
@@ -50,7 +50,7 @@ extension Replica {
         }
         guard let version = decision.written else { preconditionFailure("a blind write was not made") }
         if carried != nil {
-            hotCache.removeCopy(ofKey: key.span)
+            nearCache.removeCopy(ofKey: key.span)
             commit(version, ofKey: key.span, in: slot, as: decision.effect)
         }
         return acceptedWrite(ofKey: key.span, version: version, in: slot, carried: carried)
@@ -125,10 +125,10 @@ extension Replica {
         if carried == nil, !latest.owns(slot) { slots.noteStray(in: slot) }
         // Only who owns a key knows of copies.
         if carried == nil { copyHolders.noteChange(ofKey: key, to: version) }
-        var news: [Outbox] = []
-        sendNews(waking: &news)
+        var wokenOutboxes: [Outbox] = []
+        sendInvalidations(waking: &wokenOutboxes)
         return AcceptedWrite(
             slot: slot, version: version, ownership: latest, owners: latest.table.owners(of: slot),
-            isHeldLocally: carried == nil, carried: carried, wokenByNews: news)
+            isHeldLocally: carried == nil, carried: carried, wokenByInvalidation: wokenOutboxes)
     }
 }

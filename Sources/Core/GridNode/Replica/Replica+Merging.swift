@@ -30,7 +30,7 @@ extension Replica {
     func raise(_ fences: FlushFences, at wall: WallTime) -> Bool {
         guard observe(fences.latest, at: wall) else { return false }
         guard store.raise(fences) else { return true }
-        hotCache.removeAll()
+        nearCache.removeAll()
         changeWatch.note(.everything)
         changeLog.noteGap()
         waits.wakeAll(because: .change)

@@ -62,7 +62,7 @@ extension Replica {
         else {
             return false
         }
-        hotCache.countHit()
+        nearCache.countHit()
         if copy.entry.version != known { bytes = copy.entry.value }
         return true
     }
@@ -111,9 +111,9 @@ extension Replica {
     ) -> LocalVisit {
         guard readable.contains(slot) else { return .elsewhere }
         // Looked up before the store: what a hand-over brings in between must not be reported as missing.
-        let isSettled = isSettled(slot)
+        let isSynced = isSynced(slot)
         // The handoff may bring an older value before the one that this node has written meanwhile.
-        guard _fastPath(isSettled) || hasPassed(recentWrites.end(of: key, in: store)) else {
+        guard _fastPath(isSynced) || hasPassed(recentWrites.end(of: key, in: store)) else {
             return .elsewhere
         }
         switch lookUp() {
@@ -124,7 +124,7 @@ extension Replica {
         }
         // An invalid key is no miss; whoever is asked next says what is wrong with it.
         guard Self.isValid(keyByteCount: key.count) else { return .elsewhere }
-        if isSettled, snapshots.hold != .restoring { return .missing }
+        if isSynced, snapshots.hold != .restoring { return .missing }
         // A deletion or an expiry that is known here is an answer; a value that came just now is not a miss.
         guard let held = store.metadata(forKey: key, in: slot) else { return .elsewhere }
         return held.isTombstone || held.expiry.map(hasPassed) ?? false ? .missing : .elsewhere
@@ -160,15 +160,15 @@ extension Replica {
         -> FoundEntry?
     {
         guard let copy = servingCopy(ofKey: key, at: now, hasPassed) else { return nil }
-        hotCache.countHit()
+        nearCache.countHit()
         return copy.entry
     }
 
     @inline(never)
     private func servingCopy(ofKey key: Span<UInt8>, at now: Instant, _ hasPassed: (WallTime) -> Bool)
-        -> HotCache.Copy?
+        -> NearCache.Copy?
     {
-        acceptsRequests ? hotCache.copy(ofKey: key, at: now, hasPassed: hasPassed) : nil
+        acceptsRequests ? nearCache.copy(ofKey: key, at: now, hasPassed: hasPassed) : nil
     }
 
     /// What this node answers a peer, or itself, about a key.
@@ -179,8 +179,8 @@ extension Replica {
         extent: CollectionExtent = .outline
     ) -> ReplicaAnswer {
         // Looked up before the store, for the same reason as above.
-        let isSettled = isSettled(slot)
-        var answer = ReplicaAnswer.nothing(isSettled: isSettled)
+        let isSynced = isSynced(slot)
+        var answer = ReplicaAnswer.nothing(isSynced: isSynced)
         store.visitStoredEntry(forKey: key, in: slot, readAt: wall, extent: extent) { metadata, stored in
             answer = .held(StoredForm(metadata: metadata, copying: stored))
         }

@@ -16,12 +16,12 @@ extension Replica {
 
     /// Puts the news for those who keep copies into their outboxes; no shard may be locked.
     @inline(__always)
-    func sendNews(waking woken: inout [Outbox]) {
-        if _slowPath(copyHolders.hasNews) { sendAllNews(waking: &woken) }
+    func sendInvalidations(waking woken: inout [Outbox]) {
+        if _slowPath(copyHolders.hasInvalidations) { sendAllInvalidations(waking: &woken) }
     }
 
     /// The same; when it returns, the outboxes also have the news that another thread was just putting there.
-    func sendAllNews(waking woken: inout [Outbox]) {
+    func sendAllInvalidations(waking woken: inout [Outbox]) {
         woken += copyHolders.send(to: ownership.outboxes) { nextVersion(at: clock.latest.wall) }
     }
 
@@ -48,7 +48,7 @@ extension Replica {
         _ write: AcceptedWrite, key: Span<UInt8>, to owners: some Collection<UInt16>,
         waking woken: inout [Outbox]
     ) throws(OperationFailure) {
-        if !write.wokenByNews.isEmpty { woken += write.wokenByNews }
+        if !write.wokenByInvalidation.isEmpty { woken += write.wokenByInvalidation }
         var (isTaken, full, latest) = (false, Outbox?.none, write.ownership)
         func send(to owner: UInt16) {
             let outbox = latest.outboxes[Int(owner)]
@@ -105,7 +105,7 @@ extension Replica {
                 at: form.metadata.version.timestamp.wall)
             copyHolders.noteChange(ofKey: key.span, to: form.metadata.version)
         } catch {
-            if error == .outOfMemory { shortage.noteRefusal(in: KeySlot(of: key.span), of: self) }
+            if error == .outOfMemory { refusedReplicas.noteRefusal(in: KeySlot(of: key.span), of: self) }
             counters.count(.entryRefused)
         }
     }

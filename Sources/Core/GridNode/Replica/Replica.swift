@@ -21,7 +21,7 @@ package final class Replica: Sendable {
     package let stalls: StallWatch
 
     /// Copies of what others own.
-    package let hotCache: HotCache
+    package let nearCache: NearCache
     package let decodedValues: DecodedValues
     let copyHolders: CopyHolders
     /// What changes, for those who keep copies outside of the cluster.
@@ -29,7 +29,7 @@ package final class Replica: Sendable {
     package let waits: KeyWaits
     package let tags: TagKeeper
     package let changeLog: ChangeLog
-    package let snapshots: SnapshotDesk
+    package let snapshots: SnapshotHooks
     package let changedKeys = ChangedKeys()
     package let clients = ClientService()
     package let program = HostProgram()
@@ -44,19 +44,19 @@ package final class Replica: Sendable {
     let readable: AtomicSlotSet
     /// Whether a read of level `one` is answered by the primary while that can be reached.
     let readsFromPrimary: Bool
-    let primacy = Primacy()
+    let primaryState = PrimaryState()
     let recentWrites: RecentWrites
     let watchedAbsences = WatchedAbsences()
     let counters = ReplicaCounters()
     let completeness = Completeness()
     package let directWrites = DirectWrites()
     let refusedCopies = RefusedCopies()
-    let shortage = Shortage()
+    let refusedReplicas = RefusedReplicas()
     let losses = Losses()
     let recentLeaves = RecentLeaves()
     let backPressure = BackPressure()
     let entryPace = EntryPace()
-    let kinship: Kinship
+    let historyCheck: HistoryCheck
     let forgotten: ForgottenMembers
     package let time: Timekeeper
     private let placementDue = Atomic(false)
@@ -73,21 +73,21 @@ package final class Replica: Sendable {
         self.store = store
         self.clock = clock
         clusterTime = ClusterTime(maximumOffset: clock.maximumOffset)
-        (stalls, time) = (StallWatch(primacy, clock), Timekeeper(clock, primacy))
-        hotCache = HotCache(nearCache, beside: store)
+        (stalls, time) = (StallWatch(primaryState, clock), Timekeeper(clock, primaryState))
+        self.nearCache = NearCache(nearCache, beside: store)
         decodedValues = DecodedValues(limitInBytes: nearCache.decodedLimitInBytes, beside: store)
         copyHolders = CopyHolders(beside: store)
         recentWrites = RecentWrites(memoryLimitInBytes: store.memoryLimitInBytes)
         self.readsFromPrimary = readsFromPrimary
-        readable = readsFromPrimary ? primacy.confirmed : slots.owned
+        readable = readsFromPrimary ? primaryState.confirmed : slots.owned
         origin = OriginTag(of: node)
         locks = KeyLocks(origin: origin)
         (changeWatch, waits) = (ChangeWatch(for: audience), KeyWaits(for: audience))
         tags = TagKeeper(store: store, clock: clock, waits: waits, changeWatch: changeWatch)
         changeLog = ChangeLog(
             for: audience, clock: clock, origin: origin, memoryLimitInBytes: store.memoryLimitInBytes)
-        snapshots = SnapshotDesk(store: store)
-        kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
+        snapshots = SnapshotHooks(store: store)
+        historyCheck = HistoryCheck(gracePeriod: store.configuration.tombstoneGracePeriod)
         forgotten = ForgottenMembers(gracePeriod: store.configuration.tombstoneGracePeriod)
     }
 
@@ -103,7 +103,7 @@ package final class Replica: Sendable {
     package func refuseRequests() { slots.advance(by: .refuseRequests) }
 
     /// Decides no more changes, for users or for peers.
-    package func resign() { primacy.resign() }
+    package func resign() { primaryState.resign() }
 
     /// From now on `observer` hears what happens to entries in the store, beside all that did before.
     ///
@@ -122,11 +122,11 @@ package final class Replica: Sendable {
     ///
     /// It belongs on the thread of the control plane, whose placement it depends on.
     package func prepareSweep(at now: Moment) -> WallTime {
-        primacy.endHolds(at: now.instant)
+        primaryState.endHolds(at: now.instant)
         // Before it takes part, a node does not know what time it is for others.
         let wall = ownership.localIndex == nil ? now.wall : followClock(at: now)
         locks.expire(at: now.instant)
-        primacy.covered.expire(at: now.instant)
+        primaryState.covered.expire(at: now.instant)
         store.awaitOffers(!slots.isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed))
         noteWhetherSoleCopy(under: ownership)
         return wall
@@ -147,10 +147,10 @@ package final class Replica: Sendable {
             let outboxes = ownership.outboxes.compactMap { $0 }
             for outbox in outboxes { outbox.expireCarried(at: wall) }
             let tables =
-                hotCache.byteCount + decodedValues.byteCount + copyHolders.byteCount + changeLog.byteCount
+                nearCache.byteCount + decodedValues.byteCount + copyHolders.byteCount + changeLog.byteCount
                 + recentWrites.byteCount + min(tags.fences.byteCount, store.memoryLimitInBytes / 8)
             store.setAside(byteCount: outboxes.reduce(tables) { $0 + $1.byteCount }, at: wall)
-            shortage.review(of: self, at: now.instant)
+            refusedReplicas.review(of: self, at: now.instant)
         }
         return result
     }
@@ -162,14 +162,14 @@ package final class Replica: Sendable {
 
     /// Follows the memory limit, and frees the copies and decoded values that were not read for five to ten minutes.
     private func maintainCopies(at now: Instant) {
-        hotCache.followMemoryLimit()
+        nearCache.followMemoryLimit()
         decodedValues.followMemoryLimit()
         copyHolders.follow(memoryLimitInBytes: store.memoryLimitInBytes)
         // One segment every 20 seconds.
         let turn = now.nanoseconds / 20_000_000_000
         guard agingTurn.exchange(turn, ordering: .relaxed) != turn else { return }
         let segment = Int(turn) % BoundedTable<Never>.segmentCount
-        hotCache.removeAll(unusedInSegment: segment)
+        nearCache.removeAll(unusedInSegment: segment)
         decodedValues.removeAll(unusedInSegment: segment)
     }
 
@@ -195,7 +195,7 @@ package final class Replica: Sendable {
         let lost = old.localSlots.subtracting(ownership.localSlots).sorted
         recentWrites.ownershipChanged(to: ownership, losing: lost, at: clock.latest.wall)
         ownership.closeCopySources(of: old)
-        primacy.replace(old, by: ownership)
+        primaryState.replace(old, by: ownership)
         watchedAbsences.keep(where: ownership.isPrimary)
         CollectionEntries(of: store).note(hasPeers: ownership.table.members.count > 1)
         noteWhetherSoleCopy(under: ownership)
@@ -216,7 +216,7 @@ package final class Replica: Sendable {
     /// Whether entries may be on their way to new owners, or members may differ in whom they take for a primary.
     package func isRebalancing(at now: Instant) -> Bool {
         now.nanoseconds < offersEnd.load(ordering: .relaxed) || isLeaving
-            || ownership.outboxes.contains { $0?.isHandingOver == true }
+            || ownership.outboxes.contains { $0?.isHandingOff == true }
     }
 
     /// Whether somebody takes part or is gone whom the published ownership does not reflect.
@@ -245,7 +245,7 @@ package final class Replica: Sendable {
 
     /// Whether a key of the slot that is not held here is held nowhere.
     @inline(__always)
-    package func isSettled(_ slot: KeySlot) -> Bool { slots.isSettled(slot) }
+    package func isSynced(_ slot: KeySlot) -> Bool { slots.isSynced(slot) }
 
     // MARK: Requests
 

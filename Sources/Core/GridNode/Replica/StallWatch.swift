@@ -5,7 +5,7 @@ private import Synchronization
 /// Notices that the process has stood still, before any request is served that has waited meanwhile; all threads share it.
 ///
 /// Others may have taken its place as primary. An edit of its outdated copy would get a new stamp and undo what they did, a
-/// deletion too. So after a stall every slot is in doubt; see ``Primacy``.
+/// deletion too. So after a stall every slot is in doubt; see ``PrimaryState``.
 ///
 /// It goes by the wall clock, because the monotonic one stands still with a suspended machine.
 package final class StallWatch: Sendable {
@@ -14,7 +14,7 @@ package final class StallWatch: Sendable {
     /// For how long after a stall a member that cannot be asked is taken to have closed its connection, and not to be gone.
     private static let reconnectionTime = Duration.milliseconds(500)
 
-    private let primacy: Primacy
+    private let primaryState: PrimaryState
     private let clock: HybridLogicalClock
     /// From when on the time is noted again, in milliseconds.
     private let nextNote = Atomic(UInt64.max)
@@ -22,8 +22,8 @@ package final class StallWatch: Sendable {
     private let shortestStall = Atomic<UInt64>(0)
     private let recoveryEnd = Atomic<UInt64>(0)
 
-    init(_ primacy: Primacy, _ clock: HybridLogicalClock) {
-        self.primacy = primacy
+    init(_ primaryState: PrimaryState, _ clock: HybridLogicalClock) {
+        self.primaryState = primaryState
         self.clock = clock
     }
 
@@ -46,9 +46,9 @@ package final class StallWatch: Sendable {
         // A clock that was set back would otherwise hide every stall until it has caught up.
         let isSetBack = next != .max && wall.milliseconds + stall / 2 < next
         guard wall.milliseconds >= next || isSetBack else { return }
-        if !isSetBack, wall.milliseconds - next >= stall - stall / 6, primacy.hasRivals {
+        if !isSetBack, wall.milliseconds - next >= stall - stall / 6, primaryState.hasRivals {
             recoveryEnd.store((wall + Self.reconnectionTime).milliseconds, ordering: .releasing)
-            primacy.doubt(nil, at: clock.stamp(at: wall))
+            primaryState.doubt(nil, at: clock.stamp(at: wall))
         }
         // Only now, so that no other thread gets past before the doubt.
         nextNote.store(wall.milliseconds + stall / 6, ordering: .releasing)

@@ -5,12 +5,12 @@ import GridVersioning
 /// Makes a node's stamps follow its ``SteadyWallClock``; all threads share it.
 package final class Timekeeper: Sendable {
     private let clock: HybridLogicalClock
-    private let primacy: Primacy
+    private let primaryState: PrimaryState
     private let steady = Locked(SteadyWallClock())
 
-    init(_ clock: HybridLogicalClock, _ primacy: Primacy) {
+    init(_ clock: HybridLogicalClock, _ primaryState: PrimaryState) {
         self.clock = clock
-        self.primacy = primacy
+        self.primaryState = primaryState
     }
 
     /// Lets stamps follow the wall clock as far as it is believed; returns what time it is.
@@ -22,7 +22,7 @@ package final class Timekeeper: Sendable {
             return (wall, steady.skippedTime > skipped)
         }
         // The stall watch has doubted with a stamp from before the suspend, which an old answer to a poll can exceed.
-        if hasSkipped, primacy.hasRivals { primacy.doubt(nil, at: clock.stamp(at: wall)) }
+        if hasSkipped, primaryState.hasRivals { primaryState.doubt(nil, at: clock.stamp(at: wall)) }
         return wall
     }
 

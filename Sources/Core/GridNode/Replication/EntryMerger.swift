@@ -32,7 +32,7 @@ struct EntryMerger {
         do throws(StoreError) {
             let outcome =
                 _slowPath(replica.store.evictionScope != .allKeys)
-                ? try replica.shortage.merge(
+                ? try replica.refusedReplicas.merge(
                     key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, into: replica, at: wall)
                 : try replica.store.merge(
                     stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,
@@ -56,7 +56,7 @@ struct EntryMerger {
             }
             return .merged
         } catch {
-            if error == .outOfMemory { replica.shortage.noteRefusal(in: slot, of: replica) }
+            if error == .outOfMemory { replica.refusedReplicas.noteRefusal(in: slot, of: replica) }
             replica.counters.count(.entryRefused)
             return .refusedEntries
         }

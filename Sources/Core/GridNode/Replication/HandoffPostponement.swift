@@ -19,7 +19,7 @@ struct HandoffPostponement: Sendable {
     mutating func noteSlots(on link: LinkID, at replica: Replica, over rpc: inout PeerRPC, now: Moment) {
         if latestAt + Handoff.postponement < now.instant { beganAt = now.instant }
         latestAt = now.instant
-        guard dueAt <= now.instant, replica.slots.settledCount < replica.slots.ownedCount else { return }
+        guard dueAt <= now.instant, replica.slots.syncedCount < replica.slots.ownedCount else { return }
         let sender = rpc.links.address(of: link)
         let isLong = beganAt + Self.longHandoffTime <= now.instant
         guard isLong || rpc.zone(at: sender)?.isLocal == true else { return }

@@ -69,9 +69,9 @@ struct Relay {
     @inline(__always)
     func noteArrival(of version: Version, in slot: KeySlot, at replica: Replica) {
         guard version.origin != senderOrigin, let senderIndex, !ownership.table.owns(senderIndex, slot),
-            replica.primacy.confirmed.contains(slot)
+            replica.primaryState.confirmed.contains(slot)
         else { return }
-        replica.primacy.doubt(slot, at: replica.clock.latest)
+        replica.primaryState.doubt(slot, at: replica.clock.latest)
     }
 
     /// Puts an entry that was merged into the outboxes of the owners; returns those to be woken.

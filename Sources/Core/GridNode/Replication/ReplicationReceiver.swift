@@ -19,7 +19,7 @@ struct ReplicationReceiver: ~Copyable {
     init(replica: Replica, configuration: DataPlaneConfiguration) {
         self.replica = replica
         self.configuration = configuration
-        pulledBytes = RateLimit(countPerSecond: configuration.handOverBytesPerSecond)
+        pulledBytes = RateLimit(countPerSecond: configuration.handoffBytesPerSecond)
     }
 
     var nextDeadline: Instant { awaited.nextDeadline }
@@ -67,7 +67,8 @@ struct ReplicationReceiver: ~Copyable {
             position += 1
             guard isClockAcceptable else { return }
 
-            if replica.kinship.isOld(metadata.version, at: now.wall) && !replica.kinship.trusts(marks)
+            if replica.historyCheck.isOld(metadata.version, at: now.wall)
+                && !replica.historyCheck.trusts(marks)
                 || isOverdue && replica.store.mayHaveForgottenDeletion(of: metadata.version, at: now.wall)
             {
                 receipt = .tooOld
@@ -100,7 +101,7 @@ struct ReplicationReceiver: ~Copyable {
             case .refusedEntries, .clockTooFarAhead, .unreachable, .tooOld:
                 if outcome.rawValue > receipt.rawValue { receipt = outcome }
             }
-            if metadata.version.timestamp.wall < lateBound, replica.isSettled(slot) { late.append(slot) }
+            if metadata.version.timestamp.wall < lateBound, replica.isSynced(slot) { late.append(slot) }
             if _slowPath(crossesZones), case .merged = outcome,
                 metadata.isCollection || stored.count >= PriorVersion.minimumReferencedByteCount
             {
@@ -151,7 +152,7 @@ struct ReplicationReceiver: ~Copyable {
             remarks.slotByteCount > 0
             ? pause(afterPulling: position + 1, byteCount: remarks.slotByteCount, at: now.instant) : .zero
         if receipt.isForNow {
-            replica.slots.expectHandOver(at: now.instant)
+            replica.slots.expectHandoff(at: now.instant)
         } else {
             for veto in remarks.vetoes { adopt(veto, sentAt: message.header.clock) }
             replica.slots.receivedWhole(slots, placedAs: placement, at: now.instant)

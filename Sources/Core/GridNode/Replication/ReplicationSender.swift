@@ -31,7 +31,7 @@ struct ReplicationSender: ~Copyable {
         /// For when the owner has called for the next batch of slots.
         var slotsAreWantedAt = Instant.zero
         var detour = Detour()
-        var patience = BatchPatience()
+        var patience = RetransmissionTimeout()
         var window = HandoffWindow()
         var delayed = DelayedAcknowledgements()
         /// The slots whose changes the owner gets through a gateway; `nil` until it is needed.
@@ -61,15 +61,15 @@ struct ReplicationSender: ~Copyable {
     /// Outboxes by their number.
     private var timetable = Timetable<UInt32>()
     /// The pace at which this plane sends slots and hints.
-    private var handOverBytes: RateLimit
+    private var handoffBytes: RateLimit
     /// The one that this plane was told of.
     private var ownership = Ownership.none
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
         self.replica = replica
         self.configuration = configuration
-        handOverBytes = RateLimit(countPerSecond: configuration.handOverBytesPerSecond)
-        replica.entryPace.addPlane(entriesPerSecond: configuration.handOverEntriesPerSecond)
+        handoffBytes = RateLimit(countPerSecond: configuration.handoffBytesPerSecond)
+        replica.entryPace.addPlane(entriesPerSecond: configuration.handoffEntriesPerSecond)
     }
 
     var nextDeadline: Instant { timetable.next }
@@ -272,19 +272,19 @@ struct ReplicationSender: ~Copyable {
         guard pausedUntil <= now.instant else {
             return schedule(index, after: pausedUntil.elapsed(since: now.instant), at: now)
         }
-        for message in outbox.takeNews() {
-            rpc.tell(outbox.address, kind: DataKind.news, at: now) { $0.write(message) }
+        for message in outbox.takeInvalidations() {
+            rpc.tell(outbox.address, kind: DataKind.keyInvalidations, at: now) { $0.write(message) }
             if message.needsAcknowledgement {
                 askForAcknowledgement(of: message, outbox, over: &rpc, at: now)
             }
-            if !message.news.isEmpty { flushes[index].sentAt = now.instant }
+            if !message.invalidations.isEmpty { flushes[index].sentAt = now.instant }
         }
         if let delay = flushes[index].repair.advance(over: &rpc, at: now) {
             schedule(index, after: delay, at: now)
         }
         let window = rpc.window(to: outbox.address)
         while hasRoom(at: index, in: window, over: rpc) {
-            let mustHintsWait = flushes[index].hintCount > 0 && handOverBytes.pause(at: now.instant) != nil
+            let mustHintsWait = flushes[index].hintCount > 0 && handoffBytes.pause(at: now.instant) != nil
             if mustHintsWait || outbox.holdsOnlySlots && !maySendSlots(at: index, in: window, at: now.instant)
             {
                 // Looked at again soon, because single changes do not wait for slots.
@@ -310,11 +310,11 @@ struct ReplicationSender: ~Copyable {
 
     /// An empty recall follows the news on its connection, so its answer shows that the news has been applied.
     private func askForAcknowledgement(
-        of message: NewsMessage, _ outbox: Outbox, over rpc: inout PeerRPC, at now: Moment
+        of message: InvalidationMessage, _ outbox: Outbox, over rpc: inout PeerRPC, at now: Moment
     ) {
-        let purpose = PeerRequest.Purpose.news(outbox, number: message.position?.number ?? 0)
+        let purpose = PeerRequest.Purpose.invalidations(outbox, number: message.position?.number ?? 0)
         let request = rpc.ask(outbox.address, kind: DataKind.recall, purpose: purpose, at: now) { _ in }
-        guard let request else { return outbox.acknowledgeNews(upTo: nil) }
+        guard let request else { return outbox.acknowledgeInvalidations(upTo: nil) }
         rpc.set(.request(request), at: now.instant + configuration.batchTimeout)
     }
 
@@ -336,7 +336,7 @@ struct ReplicationSender: ~Copyable {
     }
 
     private mutating func maySendSlots(at index: Int, in window: LinkWindow, at now: Instant) -> Bool {
-        handOverBytes.pause(at: now) == nil && flushes[index].slotsAreWantedAt <= now
+        handoffBytes.pause(at: now) == nil && flushes[index].slotsAreWantedAt <= now
             && flushes[index].window.hasRoom(
                 within: configuration.batchByteLimit * configuration.maximumBatchesInFlight,
                 extra: configuration.batchByteLimit
@@ -390,7 +390,7 @@ struct ReplicationSender: ~Copyable {
         }
         let request = rpc.reserve(.batch(outbox, isIndirect: isIndirect), at: now)
         let replica = replica
-        let marks = replica.kinship.marks
+        let marks = replica.historyCheck.marks
         let content = outbox.writeBatch(
             request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
             slotByteLimit: maySendSlots(at: index, in: window, at: now.instant)
@@ -403,14 +403,14 @@ struct ReplicationSender: ~Copyable {
                     sentAt: flushes[index].sentAt, at: now.instant),
             referencedSlots: _slowPath(rpc.spansZones) ? referencedSlots(at: index, at: now.instant) : nil,
             into: &batch,
-            settled: { replica.slots.settled(among: $0) })
+            synced: { replica.slots.synced(among: $0) })
         guard var content else {
             rpc.take(request)
             flushes[index].hintCount = 0
             return nil
         }
         content.remarks.vetoes = Vetoes(replica: replica).vetoes(against: outbox, in: content.finishedSlots)
-        handOverBytes.spend(flushes[index].hintCount > 0 ? batch.count : content.remarks.slotByteCount)
+        handoffBytes.spend(flushes[index].hintCount > 0 ? batch.count : content.remarks.slotByteCount)
         if content.slotEntryCount > 0 { replica.entryPace.noteSent(content.slotEntryCount, at: now.instant) }
         flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
         let (source, placement) = (rpc.links.local.node, ownership.table.fingerprint)

@@ -16,7 +16,7 @@ package struct Executor: Sendable {
         case missing
         /// Nothing is held, and this node has yet to receive the slot, or does not own it.
         case unsettled
-        case obstructed(Authority.Obstacle)
+        case obstructed(ExecutionGuard.Obstacle)
     }
 
     package let replica: Replica
@@ -52,7 +52,8 @@ package struct Executor: Sendable {
         case .script(_, let concern):
             guard !concern.demandsOwners else { return nil }
             do throws(OperationFailure) {
-                return try answer(request, key: key, operand: operand, Authority(), at: wall, waking: &woken)
+                return try answer(
+                    request, key: key, operand: operand, ExecutionGuard(), at: wall, waking: &woken)
             } catch {
                 return .failed(error)
             }
@@ -61,7 +62,7 @@ package struct Executor: Sendable {
 
     /// Decides a script or a conditional change of concern `one` as the primary.
     func answer(
-        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, _ authority: Authority,
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, _ executionGuard: ExecutionGuard,
         at wall: WallTime,
         waking woken: inout [Outbox]
     ) throws(OperationFailure) -> CacheAnswer? {
@@ -74,13 +75,14 @@ package struct Executor: Sendable {
             var decision = decision(rule, at: wall)
             guard
                 try execute(
-                    &decision, operand: operand, forKey: key, request.fingerprint, authority, waking: &woken)
+                    &decision, operand: operand, forKey: key, request.fingerprint, executionGuard,
+                    waking: &woken)
             else { return nil }
             noteOwnWrite(in: slot, mayRemove: rule.mayRemove, isOrdered: true, at: wall)
             return .updated(decision.result)
         case .script(let isReadOnly, _):
             let outcome = try execute(
-                script: operand, isReadOnly: isReadOnly, forKey: key, in: slot, authority, at: wall,
+                script: operand, isReadOnly: isReadOnly, forKey: key, in: slot, executionGuard, at: wall,
                 waking: &woken)
             guard let outcome else { return nil }
             if !outcome.writes.isEmpty { noteOwnWrite(in: slot, mayRemove: true, isOrdered: true, at: wall) }
@@ -123,11 +125,11 @@ package struct Executor: Sendable {
         let (slot, isRead) = (fingerprint.slot, decision.rule.isRead)
         let isOrdered =
             isRead
-            ? concern == .one || !replica.readable.contains(slot) || !replica.isSettled(slot)
+            ? concern == .one || !replica.readable.contains(slot) || !replica.isSynced(slot)
             : Self.isOrdered(concern) || !decision.rule.isBlind || decision.rule.labelling != .none
         guard
             try execute(
-                &decision, operand: operand, forKey: key, fingerprint, Authority(isOrdered: isOrdered),
+                &decision, operand: operand, forKey: key, fingerprint, ExecutionGuard(isOrdered: isOrdered),
                 waking: &woken)
         else { return false }
         if !isRead {
@@ -156,7 +158,7 @@ package struct Executor: Sendable {
         // A closure that captures only one object is called without a thunk.
         let stored =
             try isOrdered
-            ? store { stamp($0, in: $1, Authority(), replica, at: $2) }
+            ? store { stamp($0, in: $1, ExecutionGuard(), replica, at: $2) }
             : store { stamp($0, in: $1, .unordered, replica, at: $2) }
         guard let version = stored else { return nil }
         // Asked after the entry was stored: whoever joins later finds it there.
@@ -189,9 +191,10 @@ package struct Executor: Sendable {
 
     @inline(__always)
     private static func stamp(
-        _ key: Span<UInt8>, in slot: KeySlot, _ authority: Authority, _ replica: Replica, at wall: WallTime
+        _ key: Span<UInt8>, in slot: KeySlot, _ executionGuard: ExecutionGuard, _ replica: Replica,
+        at wall: WallTime
     ) -> Version? {
-        guard authority.obstacle(to: .blindWrite, ofKey: key, in: slot, at: replica) == nil else {
+        guard executionGuard.obstacle(to: .blindWrite, ofKey: key, in: slot, at: replica) == nil else {
             return nil
         }
         replica.endAbsence(ofKey: key, in: slot)
@@ -215,26 +218,26 @@ package struct Executor: Sendable {
     @inline(__always)
     func read(
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, from source: ReadSource, part: ValuePart = .whole,
-        _ authority: Authority = Authority(), at wall: WallTime,
+        _ executionGuard: ExecutionGuard = ExecutionGuard(), at wall: WallTime,
         _ body: (EntryMetadata, _ stored: Span<UInt8>, _ wholeByteCount: Int?) -> Void
     ) -> ReadResult {
         let (slot, store) = (fingerprint.slot, replica.store)
-        var (authority, isOrdered) = (authority, false)
+        var (executionGuard, isOrdered) = (executionGuard, false)
         switch source {
         case .owners:
             guard replica.owns(slot) else { return .unsettled }
-            authority = .unordered
+            executionGuard = .unordered
         case .primary: break
         case .ordered:
             // Whoever reads so decides on a change.
             guard replica.noteAttempt(onKey: key) else { return .obstructed(.again) }
             isOrdered = true
         }
-        if let obstacle = authority.obstacle(to: .read, ofKey: key, in: slot, at: replica) {
+        if let obstacle = executionGuard.obstacle(to: .read, ofKey: key, in: slot, at: replica) {
             return .obstructed(obstacle)
         }
         // Looked up before the store: what a handoff brings in between must not be reported as missing.
-        let (isSettled, isWhole) = (replica.isSettled(slot), part.isWhole)
+        let (isSynced, isWhole) = (replica.isSynced(slot), part.isWhole)
         var held: Version?
         var isHeld =
             !isWhole
@@ -257,12 +260,12 @@ package struct Executor: Sendable {
         let lacksEntry =
             isOrdered
             && replica.losses.mayHide(key, heldAs: isHeld ? held : nil, in: slot, of: store)
-        if let obstacle = authority.obstacle(
+        if let obstacle = executionGuard.obstacle(
             to: .read, ofKey: key, in: slot, lacksEntry: lacksEntry, at: replica)
         {
             return .obstructed(obstacle)
         }
-        return isHeld ? .found : isSettled || isOrdered ? .missing : .unsettled
+        return isHeld ? .found : isSynced || isOrdered ? .missing : .unsettled
     }
 
     /// An update that is yet to be decided.
@@ -277,12 +280,12 @@ package struct Executor: Sendable {
     @inline(__always)
     func execute(
         _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
-        _ fingerprint: KeyFingerprint, _ authority: Authority, waking woken: inout [Outbox]
+        _ fingerprint: KeyFingerprint, _ executionGuard: ExecutionGuard, waking woken: inout [Outbox]
     ) throws(OperationFailure) -> Bool {
         let (slot, rule) = (fingerprint.slot, decision.rule)
         guard
             Self.admits(
-                key, in: slot, isOrdered: authority.isOrdered, isWrite: !rule.isRead, replica,
+                key, in: slot, isOrdered: executionGuard.isOrdered, isWrite: !rule.isRead, replica,
                 at: decision.wall),
             rule.operates
                 ? replica.collections.isOpen
@@ -292,11 +295,12 @@ package struct Executor: Sendable {
             let version = try Self.store(
                 operand, forKey: key, fingerprint, expiry: expiry, in: replica, at: decision.wall
             ) {
-                Self.stamp($0, in: $1, authority, replica, at: $2)
+                Self.stamp($0, in: $1, executionGuard, replica, at: $2)
             }
             guard let version else { return false }
             decision.conclude(storing: version)
-        } else if try decide(&decision, operand: operand, forKey: key, fingerprint, authority, within: nil)
+        } else if try decide(
+            &decision, operand: operand, forKey: key, fingerprint, executionGuard, within: nil)
             != nil
         {
             return false
@@ -313,14 +317,14 @@ package struct Executor: Sendable {
     /// The same for a script on one key; it returns `nil` in that case.
     func execute(
         script: Span<UInt8>, isReadOnly: Bool, forKey key: Span<UInt8>, in slot: KeySlot,
-        _ authority: Authority,
+        _ executionGuard: ExecutionGuard,
         at wall: WallTime, waking woken: inout [Outbox]
     ) throws(OperationFailure) -> TransactionExecutor.Outcome? {
         let directWrite = isReadOnly || replica.slots.isAlone ? nil : replica.directWrites.begin()
         defer { directWrite.map(replica.directWrites.end) }
         guard Self.admits(key, in: slot, isOrdered: true, isWrite: !isReadOnly, replica, at: wall),
             case .success(let outcome) = try ScriptExecutor(
-                replica: replica, authority: authority, wall: wall
+                replica: replica, executionGuard: executionGuard, wall: wall
             )
             .execute(script, isReadOnly: isReadOnly, on: [[UInt8](copying: key)], in: slot)
         else { return nil }
@@ -336,7 +340,7 @@ package struct Executor: Sendable {
         _ key: Span<UInt8>, in slot: KeySlot, isOrdered: Bool, isWrite: Bool, _ replica: Replica,
         at wall: WallTime
     ) -> Bool {
-        (isOrdered ? replica.primacy.confirmed.contains(slot) : replica.owns(slot))
+        (isOrdered ? replica.primaryState.confirmed.contains(slot) : replica.owns(slot))
             && Replica.isValid(keyByteCount: key.count)
             && (!isWrite || _fastPath(!replica.backPressure.isPossible(at: wall))
                 || replica.backPressure.percentage(in: slot, replica.ownership, at: wall) == 0)
@@ -346,10 +350,10 @@ package struct Executor: Sendable {
     @inline(__always)
     func apply(
         _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
-        _ fingerprint: KeyFingerprint, _ authority: Authority
-    ) throws(OperationFailure) -> Authority.Obstacle? {
+        _ fingerprint: KeyFingerprint, _ executionGuard: ExecutionGuard
+    ) throws(OperationFailure) -> ExecutionGuard.Obstacle? {
         let obstacle = try decide(
-            &decision, operand: operand, forKey: key, fingerprint, authority, within: nil)
+            &decision, operand: operand, forKey: key, fingerprint, executionGuard, within: nil)
         if let version = decision.written {
             replica.commit(version, ofKey: key, in: fingerprint.slot, as: decision.effect)
         }
@@ -360,14 +364,15 @@ package struct Executor: Sendable {
     @inline(__always)
     func decide(
         _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
-        _ fingerprint: KeyFingerprint, _ authority: Authority, within holding: HeldShard?
-    ) throws(OperationFailure) -> Authority.Obstacle? {
+        _ fingerprint: KeyFingerprint, _ executionGuard: ExecutionGuard, within holding: HeldShard?
+    ) throws(OperationFailure) -> ExecutionGuard.Obstacle? {
         let (store, rule, wall, slot) = (replica.store, decision.rule, decision.wall, fingerprint.slot)
-        var obstacle: Authority.Obstacle? = .again
+        var obstacle: ExecutionGuard.Obstacle? = .again
         do throws(StoreError) {
             if case .operate(let isRead) = rule.action {
                 obstacle = try operate(
-                    &decision, isRead: isRead, operand, forKey: key, fingerprint, authority, within: holding)
+                    &decision, isRead: isRead, operand, forKey: key, fingerprint, executionGuard,
+                    within: holding)
             } else if case .none = rule.labelling {
                 // An operand that is too long for an edit is an outcome, not a failure.
                 _ = try store.update(
@@ -375,7 +380,7 @@ package struct Executor: Sendable {
                     newValue: rule.stores
                         ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
                     readsValue: rule.readsValue, compresses: rule.stores, within: holding
-                ) { change(&decision, ofKey: key, in: slot, $0, $1, operand, authority, &obstacle) }
+                ) { change(&decision, ofKey: key, in: slot, $0, $1, operand, executionGuard, &obstacle) }
                 if rule.boundsCounter, decision.written == nil {
                     noteUse(ofKey: key, fingerprint, at: wall, within: holding)
                 }
@@ -383,7 +388,7 @@ package struct Executor: Sendable {
                 try LabelledEntries(of: store).update(
                     forKey: key, fingerprint, at: wall, operand: operand,
                     seesKept: rule.labelling == .leasing, within: holding
-                ) { change(&decision, ofKey: key, in: slot, $0, $1, operand, authority, &obstacle) }
+                ) { change(&decision, ofKey: key, in: slot, $0, $1, operand, executionGuard, &obstacle) }
             }
         } catch {
             throw OperationFailure(error)
@@ -394,14 +399,14 @@ package struct Executor: Sendable {
     @inline(__always)
     private func change(
         _ decision: inout UpdateDecision, ofKey key: Span<UInt8>, in slot: KeySlot, _ held: EntryMetadata?,
-        _ value: Span<UInt8>?, _ operand: Span<UInt8>, _ authority: Authority,
-        _ obstacle: inout Authority.Obstacle?
+        _ value: Span<UInt8>?, _ operand: Span<UInt8>, _ executionGuard: ExecutionGuard,
+        _ obstacle: inout ExecutionGuard.Obstacle?
     ) -> EntryChange {
         let (isBlind, wall) = (decision.rule.isBlind, decision.wall)
         let lacksEntry =
             !isBlind && replica.losses.mayHide(key, heldAs: held?.version, in: slot, of: replica.store)
             && !(PlantedDefect.skippedTombstone.isPlanted && decision.rule.action == .delete)
-        obstacle = authority.obstacle(
+        obstacle = executionGuard.obstacle(
             to: isBlind ? .blindWrite : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
             lacksEntry: lacksEntry, at: replica)
         guard obstacle == nil else { return .none }
@@ -425,16 +430,16 @@ package struct Executor: Sendable {
     @inline(never)
     private func operate(
         _ decision: inout UpdateDecision, isRead: Bool, _ operand: Span<UInt8>, forKey key: Span<UInt8>,
-        _ fingerprint: KeyFingerprint, _ authority: Authority, within holding: HeldShard?
-    ) throws(StoreError) -> Authority.Obstacle? {
+        _ fingerprint: KeyFingerprint, _ executionGuard: ExecutionGuard, within holding: HeldShard?
+    ) throws(StoreError) -> ExecutionGuard.Obstacle? {
         let (wall, slot) = (decision.wall, fingerprint.slot)
         replica.collections.noteUse()
-        var obstacle: Authority.Obstacle? = .again
+        var obstacle: ExecutionGuard.Obstacle? = .again
         let report = try CollectionEntries(of: replica.store).operate(
             forKey: key, fingerprint, at: wall, operand: operand, countsAsRead: isRead, within: holding
         ) { head, held, isLive in
             // Like any plain read, one of a collection may miss what was evicted here, but not what was refused.
-            obstacle = authority.obstacle(
+            obstacle = executionGuard.obstacle(
                 to: isRead ? .read : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
                 lacksEntry: isRead
                     ? held == nil && replica.slots.isIncomplete(slot)

@@ -13,19 +13,19 @@ struct ScriptExecutor {
     private enum Stop: Error {
         /// The script has to run at the node of its client.
         case declined
-        case obstructed(Authority.Obstacle)
+        case obstructed(ExecutionGuard.Obstacle)
         case failed(OperationFailure)
     }
 
     let replica: Replica
-    let authority: Authority
+    let executionGuard: ExecutionGuard
     let wall: WallTime
 
     /// The outcome has an answer for each key, and then one that finds the result of the script.
     ///
     /// - Precondition: there are keys, all different and in `slot`.
     func execute(_ script: Span<UInt8>, isReadOnly: Bool, on keys: [[UInt8]], in slot: KeySlot)
-        throws(OperationFailure) -> Result<Outcome, Authority.Obstacle>
+        throws(OperationFailure) -> Result<Outcome, ExecutionGuard.Obstacle>
     {
         var (outcome, stop) = (Outcome(), Stop?.some(.declined))
         // Before the shard is locked, because its own lock is held while others call the store.
@@ -44,7 +44,7 @@ struct ScriptExecutor {
         case .failed(let failure): throw failure
         case .obstructed(let obstacle): return .failure(obstacle)
         // Whoever runs it in another way would not look for an earlier attempt.
-        case .declined: if authority.recovery?.earlierAttempt != nil { return .failure(.inDoubt) }
+        case .declined: if executionGuard.recovery?.earlierAttempt != nil { return .failure(.inDoubt) }
         }
         for write in outcome.writes {
             let key = keys[write.step]
@@ -75,7 +75,8 @@ struct ScriptExecutor {
         return Outcome(answers: answers, writes: writes)
     }
 
-    private func read(_ keys: [[UInt8]], as access: Authority.Access, within shard: HeldShard) throws(Stop)
+    private func read(_ keys: [[UInt8]], as access: ExecutionGuard.Access, within shard: HeldShard)
+        throws(Stop)
         -> [CacheAnswer]
     {
         let store = replica.store
@@ -89,7 +90,7 @@ struct ScriptExecutor {
             ) {
                 form = StoredForm(metadata: $0, copying: $1)
             }
-            if let obstacle = authority.obstacle(
+            if let obstacle = executionGuard.obstacle(
                 to: access, ofKey: key.span, in: fingerprint.slot, held: form?.metadata.version,
                 lacksEntry: replica.losses.mayHide(
                     key.span, heldAs: form?.metadata.version, in: fingerprint.slot, of: store), at: replica)
@@ -124,7 +125,7 @@ struct ScriptExecutor {
     private func commit(
         _ output: ScriptRunner.Output, answering answers: inout [CacheAnswer], within shard: HeldShard
     )
-        throws(Stop) -> [TransactionCourse.Write]
+        throws(Stop) -> [TransactionEvaluator.Write]
     {
         if output.changes.count == 1, output.requirements.isEmpty {
             let (index, decision) = (
@@ -137,8 +138,8 @@ struct ScriptExecutor {
         let transaction = SlotTransaction(
             requiring: output.requirements, steps: output.changes.map { .update($0.update) })
         let executor = TransactionExecutor(
-            replica: replica, authority: authority, wall: wall, maximumAnswerByteCount: .max)
-        let result: Result<Outcome, Authority.Obstacle>
+            replica: replica, executionGuard: executionGuard, wall: wall, maximumAnswerByteCount: .max)
+        let result: Result<Outcome, ExecutionGuard.Obstacle>
         do {
             for change in output.changes {
                 try replica.check(valueByteCount: change.update.operand.count, forKey: change.update.key)
@@ -154,12 +155,12 @@ struct ScriptExecutor {
     private func decide(_ update: EntryUpdate, within shard: HeldShard) throws(Stop) -> UpdateDecision {
         let (executor, key, operand) = (Executor(replica), update.key, update.operand)
         var decision = executor.decision(update.rule, at: wall)
-        let obstacle: Authority.Obstacle?
+        let obstacle: ExecutionGuard.Obstacle?
         do {
             try replica.check(valueByteCount: operand.count, forKey: key)
             obstacle = try executor.decide(
                 &decision, operand: operand.span, forKey: key.span, replica.fingerprint(of: key.span),
-                authority, within: shard)
+                executionGuard, within: shard)
         } catch {
             throw .failed(error)
         }

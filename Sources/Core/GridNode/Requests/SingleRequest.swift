@@ -10,13 +10,13 @@ struct SingleRequest {
     struct Options {
         /// Nothing older will do.
         var floor: Version?
-        /// See ``OrderTerms/nearFloor``.
+        /// See ``ForwardedRequestOptions/nearFloor``.
         var nearFloor: Version?
         var trace: TraceContext?
-        /// See ``OrderTerms/watches``.
+        /// See ``ForwardedRequestOptions/watches``.
         var watches = false
-        /// See ``OrderTerms/wantsNews``.
-        var wantsNews = false
+        /// See ``ForwardedRequestOptions/wantsInvalidation``.
+        var wantsInvalidation = false
         /// Whether the ``ChangeWatch`` has to hear of the next change of the key.
         var isWatched = false
         /// See ``RequestPostponement``.
@@ -24,7 +24,7 @@ struct SingleRequest {
 
         /// A batch asks for news only of a key that has a reservation in the near cache.
         func fitIntoBatch(withTicket hasTicket: Bool) -> Bool {
-            floor == nil && trace == nil && !watches && (hasTicket || !wantsNews)
+            floor == nil && trace == nil && !watches && (hasTicket || !wantsInvalidation)
         }
     }
 
@@ -42,10 +42,11 @@ struct SingleRequest {
         at now: Moment
     ) throws(OperationFailure) {
         guard case .read(.owners(let level), let part) = action else {
-            return try writes.begin(order(configuration), over: &rpc, at: now)
+            return try writes.begin(forwarded(configuration), over: &rpc, at: now)
         }
         var query = ReadCoordinator.Query(
-            id: id, key: key, level: level, part: part, floor: options.floor, wantsNews: options.wantsNews,
+            id: id, key: key, level: level, part: part, floor: options.floor,
+            wantsInvalidation: options.wantsInvalidation,
             mayBePostponed: options.mayBePostponed, trace: options.trace)
         // ``ReadRouter`` has done this for a plain read.
         if level != .one || options.floor != nil { query.includeOwnWrites(at: replica, now.wall) }
@@ -56,25 +57,27 @@ struct SingleRequest {
     }
 
     /// The request as the primary is to decide it.
-    func order(_ configuration: DataPlaneConfiguration) -> Order {
-        let decision: Decision
+    func forwarded(_ configuration: DataPlaneConfiguration) -> ForwardedRequest {
+        let operation: KeyOperation
         var concern = WriteConcern.one
         switch action {
-        case .read(let source, _): decision = .read(key: key, isThorough: source == .ordered)
+        case .read(let source, _): operation = .read(key: key, isThorough: source == .ordered)
         case .update(let rule, let asked):
-            decision = .update(EntryUpdate(key: key, rule, operand: operand))
+            operation = .update(EntryUpdate(key: key, rule, operand: operand))
             if !rule.isRead { concern = asked }
         case .script(let isReadOnly, let asked):
-            decision = .transaction(SlotTransaction(running: operand, on: [key], isReadOnly: isReadOnly))
+            operation = .transaction(SlotTransaction(running: operand, on: [key], isReadOnly: isReadOnly))
             concern = asked
         }
-        var order = Order(
-            decision, concern, for: .user(id), tracedBy: options.trace,
-            timeout: decision.isPlainRead ? configuration.readTimeout : configuration.writeTimeout,
+        var forwarded = ForwardedRequest(
+            operation, concern, for: .user(id), tracedBy: options.trace,
+            timeout: operation.isPlainRead ? configuration.readTimeout : configuration.writeTimeout,
             at: beganAt)
-        (order.terms.wantsNews, order.terms.watches) = (options.wantsNews, options.watches)
-        order.terms.nearFloor = options.nearFloor
-        if decision.isPlainRead, case .read(_, let part) = action { order.terms.part = part }
-        return order
+        (forwarded.options.wantsInvalidation, forwarded.options.watches) = (
+            options.wantsInvalidation, options.watches
+        )
+        forwarded.options.nearFloor = options.nearFloor
+        if operation.isPlainRead, case .read(_, let part) = action { forwarded.options.part = part }
+        return forwarded
     }
 }

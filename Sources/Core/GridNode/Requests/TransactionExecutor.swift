@@ -11,11 +11,11 @@ struct TransactionExecutor {
         /// What came of each step; `nil` when nothing was done, because a requirement did not hold or a script cannot run here.
         var answers: [CacheAnswer]?
         /// In the order in which they were made.
-        var writes: [TransactionCourse.Write] = []
+        var writes: [TransactionEvaluator.Write] = []
     }
 
     let replica: Replica
-    let authority: Authority
+    let executionGuard: ExecutionGuard
     let wall: WallTime
     /// The answers have hardly more bytes of values than this.
     let maximumAnswerByteCount: Int
@@ -26,12 +26,12 @@ struct TransactionExecutor {
     ///
     /// It `isValidated` if its requirements were checked when its keys were locked.
     func execute(_ transaction: SlotTransaction, isValidated: Bool = false) throws(OperationFailure)
-        -> Result<Outcome, Authority.Obstacle>
+        -> Result<Outcome, ExecutionGuard.Obstacle>
     {
         if let script = transaction.script {
             let keys = transaction.steps.dropLast().map(\.key)
             guard !keys.isEmpty, transaction.slots.count == 1 else { return .success(Outcome()) }
-            return try ScriptExecutor(replica: replica, authority: authority, wall: wall)
+            return try ScriptExecutor(replica: replica, executionGuard: executionGuard, wall: wall)
                 .execute(script.span, isReadOnly: !transaction.isUpdate, on: keys, in: transaction.slots[0])
         }
         let result = try decide(transaction, isValidated: isValidated, within: nil)
@@ -44,38 +44,38 @@ struct TransactionExecutor {
 
     /// The same without telling those at this node who follow the keys.
     func decide(_ transaction: SlotTransaction, isValidated: Bool = false, within holding: HeldShard?)
-        throws(OperationFailure) -> Result<Outcome, Authority.Obstacle>
+        throws(OperationFailure) -> Result<Outcome, ExecutionGuard.Obstacle>
     {
         guard hasRoom(for: transaction) else { throw .outOfMemory }
-        let decision = Decision.transaction(transaction)
-        let access = decision.access
-        if decision.needsCollections { replica.collections.noteUse() }
-        var course = TransactionCourse(
+        let operation = KeyOperation.transaction(transaction)
+        let access = operation.access
+        if operation.needsCollections { replica.collections.noteUse() }
+        var evaluator = TransactionEvaluator(
             transaction, watching: replica.watchedAbsences, validatedIn: isValidated ? store : nil, at: wall,
             maximumValueByteCount: store.configuration.maximumValueByteCount,
             maximumAnswerByteCount: maximumAnswerByteCount)
         // Once a step has been taken it is too late to find that a later one lacks its entry.
         let consulted =
-            replica.losses.mayHideAny(in: transaction.slots, of: store) ? decision.consultedKeys : []
-        let looks = (consulted + (authority.recovery == nil ? [] : transaction.keys)).map {
+            replica.losses.mayHideAny(in: transaction.slots, of: store) ? operation.consultedKeys : []
+        let looks = (consulted + (executionGuard.recovery == nil ? [] : transaction.keys)).map {
             PlannedUpdate(key: $0, readsValue: false)
         }
-        var (isChecked, obstacle) = (false, Authority.Obstacle?.none)
+        var (isChecked, obstacle) = (false, ExecutionGuard.Obstacle?.none)
         let failures = JointUpdate(of: store, within: holding).make(
-            looks + course.plannedUpdates, at: wall, hearing: { course.conclude($0) },
+            looks + evaluator.plannedUpdates, at: wall, hearing: { evaluator.conclude($0) },
             decide: { index, held, value in
                 if !exchange(&isChecked, with: true) {
-                    obstacle = authority.obstacle(to: access, ofKeys: transaction.keys, at: replica)
+                    obstacle = executionGuard.obstacle(to: access, ofKeys: transaction.keys, at: replica)
                 }
                 guard obstacle == nil else { return .none }
                 guard index < looks.count else {
-                    return course.decide(index - looks.count, held: held, value: value) {
+                    return evaluator.decide(index - looks.count, held: held, value: value) {
                         replica.nextVersion(at: wall)
                     }
                 }
                 let key = looks[index].key
                 let slot = KeySlot(of: key.span)
-                obstacle = authority.obstacle(
+                obstacle = executionGuard.obstacle(
                     to: access, ofKey: key.span, in: slot, held: held?.version,
                     lacksEntry: index < consulted.count
                         && replica.losses.mayHide(key.span, heldAs: held?.version, in: slot, of: store),
@@ -83,13 +83,15 @@ struct TransactionExecutor {
                 return .none
             })
         // Locks without requirements look at no entry.
-        if !isChecked { obstacle = authority.obstacle(to: access, ofKeys: transaction.keys, at: replica) }
+        if !isChecked {
+            obstacle = executionGuard.obstacle(to: access, ofKeys: transaction.keys, at: replica)
+        }
         if let obstacle { return .failure(obstacle) }
         guard
-            let answers = course.answers(
+            let answers = evaluator.answers(
                 failures: failures.dropFirst(looks.count).map { $0.map(OperationFailure.init) })
         else { return .success(Outcome()) }
-        let writes = course.written.filter { if case .failed = answers[$0.step] { false } else { true } }
+        let writes = evaluator.written.filter { if case .failed = answers[$0.step] { false } else { true } }
         return .success(Outcome(answers: answers, writes: writes))
     }
 

@@ -15,7 +15,7 @@ struct InvalidationCoordinator: ~Copyable {
     typealias Key = GenerationalTable<Invalidation>.Key
 
     struct Invalidation: Sendable {
-        let id: SurveyID
+        let id: ClusterQueryID
         let tags: [TagID]
         /// Until when a round is repeated while members differ in who takes part.
         let patienceEndsAt: Instant
@@ -45,9 +45,9 @@ struct InvalidationCoordinator: ~Copyable {
 
     var nextDeadline: Instant { timetable.next }
 
-    /// Begins an invalidation; the answer is a ``CompletedSurvey``.
-    mutating func begin(_ id: SurveyID, of tags: [TagID], over rpc: inout PeerRPC, at now: Moment) {
-        precondition(tags.count <= ClusterSurvey.maximumTagCount, "an invalidation of \(tags.count) tags")
+    /// Begins an invalidation; the answer is a ``CompletedQuery``.
+    mutating func begin(_ id: ClusterQueryID, of tags: [TagID], over rpc: inout PeerRPC, at now: Moment) {
+        precondition(tags.count <= ClusterQuery.maximumTagCount, "an invalidation of \(tags.count) tags")
         let stamp = replica.clock.stamp(at: now.wall)
         _ = raise(tags, to: stamp, at: now.wall)
         let key = invalidations.insert(
@@ -93,7 +93,7 @@ struct InvalidationCoordinator: ~Copyable {
     {
         let stamp = HybridTimestamp(packed: try reader.readUInt64())
         var tags: [TagID] = []
-        for _ in 0..<(try reader.readCount(of: "tags", maximum: ClusterSurvey.maximumTagCount)) {
+        for _ in 0..<(try reader.readCount(of: "tags", maximum: ClusterQuery.maximumTagCount)) {
             if let tag = TagID(rawValue: try reader.readUInt64()) { tags.append(tag) }
         }
         let answer = FlushAnswer(
@@ -150,8 +150,9 @@ struct InvalidationCoordinator: ~Copyable {
     private mutating func finish(_ key: Key, with failure: OperationFailure?, over rpc: inout PeerRPC) {
         guard let id = invalidations.remove(key)?.id else { return }
         timetable.skip { [invalidations] in !invalidations.contains($0) }
-        rpc.effects.surveyed.append(
-            CompletedSurvey(survey: id, result: failure.map { .failure($0) } ?? .success(SurveyFindings())))
+        rpc.effects.completedQueries.append(
+            CompletedQuery(
+                clusterQuery: id, result: failure.map { .failure($0) } ?? .success(ClusterQueryResults())))
     }
 
     private func ask(

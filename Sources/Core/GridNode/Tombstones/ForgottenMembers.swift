@@ -18,7 +18,7 @@ final class ForgottenMembers: Sendable {
 
     private static let capacity = 1_024
 
-    /// By then the ``Lineage`` keeps the old entries of such a process out.
+    /// By then the ``PartitionHistory`` keeps the old entries of such a process out.
     private let memory: Duration
     private let losses = Locked<[Loss]>([])
     private let revisions = Atomic<UInt64>(0)
@@ -37,12 +37,12 @@ final class ForgottenMembers: Sendable {
     /// Adds what is neither known nor outdated at `wall`, and returns that.
     func add(_ heard: [Loss], at wall: WallTime) -> [Loss] {
         losses.withLock { losses in
-            let news = heard.filter { loss in
+            let added = heard.filter { loss in
                 wall < loss.at + memory && !losses.contains { $0.member == loss.member }
             }
-            losses = Array((losses.filter { wall < $0.at + memory } + news).suffix(Self.capacity))
-            if !news.isEmpty { revisions.add(1, ordering: .releasing) }
-            return news
+            losses = Array((losses.filter { wall < $0.at + memory } + added).suffix(Self.capacity))
+            if !added.isEmpty { revisions.add(1, ordering: .releasing) }
+            return added
         }
     }
 

@@ -11,7 +11,7 @@ import GridWire
 /// Decides when tombstones may go, and gives up the entries that could outlive theirs.
 ///
 /// Tombstones go early by a ``HorizonAgreement``, or after their grace period unless ``TombstoneRetention`` keeps them. Entries go
-/// when this node was apart for too long, as the ``Lineage`` tells, or could not hand them over, as ``FormerSlots`` does.
+/// when this node was apart for too long, as the ``PartitionHistory`` tells, or could not hand them over, as ``FormerSlots`` does.
 /// See <doc:Tombstones>.
 struct TombstoneGC: Sendable {
     /// For how long after a placement the rounds of the ``HorizonAgreement`` may be short.
@@ -22,7 +22,7 @@ struct TombstoneGC: Sendable {
 
     private let replica: Replica
     private let isRepaired: Bool
-    private var lineage = Lineage()
+    private var partitionHistory = PartitionHistory()
     /// How much time the monotonic clock had missed when this node last added a generation.
     private var skippedTime = Duration.zero
     private var missing: MissingMembers
@@ -36,13 +36,13 @@ struct TombstoneGC: Sendable {
         isRepaired = configuration.checkInterval != nil
         horizon = HorizonAgreement(comparingTime: configuration.comparingTime)
         missing = MissingMembers(gracePeriod: replica.store.configuration.tombstoneGracePeriod)
-        formerSlots = FormerSlots(oldAge: replica.kinship.oldAge)
+        formerSlots = FormerSlots(oldAge: replica.historyCheck.oldAge)
     }
 
     var nextDeadline: Instant { horizon.nextRoundAt ?? .distantFuture }
 
     /// Goes with all gossip, so that members notice when their lineages differ.
-    var summary: UInt32 { lineage.summary }
+    var summary: UInt32 { partitionHistory.summary }
 
     /// Another member has come or gone.
     mutating func note(_ change: MemberChange, at wall: WallTime) { missing.note(change, at: wall) }
@@ -58,7 +58,9 @@ struct TombstoneGC: Sendable {
     }
 
     func checkInvariants() {
-        precondition(replica.kinship.marks == lineage.recentMarks, "the data planes go by another lineage")
+        precondition(
+            replica.historyCheck.marks == partitionHistory.recentMarks,
+            "the data planes go by another lineage")
     }
 
     // MARK: The horizon
@@ -72,7 +74,7 @@ struct TombstoneGC: Sendable {
         let ownership = replica.ownership
         let placement = ownership.table.fingerprint
         horizon.beginRound(among: ownership.table.members.count, at: now.instant)
-        if !lineage.hasDeletions { lineage.hasDeletions = replica.store.hasHeldDeletions }
+        if !partitionHistory.hasDeletions { partitionHistory.hasDeletions = replica.store.hasHeldDeletions }
         giveUpOverdueCopies(during: handoff, outboxes: outboxes, at: now, into: &effects)
         if isRepaired {
             let due = retention.review(outboxes, of: replica, at: replica.followClock(at: now))
@@ -140,8 +142,8 @@ struct TombstoneGC: Sendable {
     /// Lets stamps and the lineage follow the clock, once the node takes part.
     mutating func followClock(in membership: borrowing Membership, at now: Moment) {
         guard membership.isJoined else { return }
-        let (wall, period) = (replica.followClock(at: now), replica.kinship.period)
-        guard !lineage.isUpToDate(at: wall, period: period) else { return }
+        let (wall, period) = (replica.followClock(at: now), replica.historyCheck.period)
+        guard !partitionHistory.isUpToDate(at: wall, period: period) else { return }
         // After a suspend, the stamps of messages that have waited can lead the clock through the periods that the node has missed.
         let skipped = replica.time.continuousTime(at: now.instant).elapsed(since: now.instant)
         let hasSlept = skipped - exchange(&skippedTime, with: skipped) > period / 2
@@ -149,35 +151,36 @@ struct TombstoneGC: Sendable {
         let memberCount =
             hasSlept || membership.isHeldDown
             ? 0 : membership.members.count { $0.state == .alive && !$0.wantsNoSlots }
-        lineage.advance(
+        partitionHistory.advance(
             to: wall, period: period, memberCount: memberCount, view: replica.ownership.table.fingerprint)
-        replica.kinship.marks = lineage.recentMarks
+        replica.historyCheck.marks = partitionHistory.recentMarks
     }
 
     /// Tells a member the lineage of this node, because it has another one, and who is missing.
-    func tellLineage(isAnswer: Bool, on link: LinkID, through links: inout LinkTable, at now: Moment) {
-        let (lineage, losses) = (lineage, missing.latest(at: now.wall))
-        _ = links.answer(kind: Node.MessageKind.lineage, on: link) {
+    func tellPartitionHistory(isAnswer: Bool, on link: LinkID, through links: inout LinkTable, at now: Moment)
+    {
+        let (partitionHistory, losses) = (partitionHistory, missing.latest(at: now.wall))
+        _ = links.answer(kind: Node.MessageKind.partitionHistory, on: link) {
             $0.write(UInt8(isAnswer ? 1 : 0))
-            $0.write(lineage)
+            $0.write(partitionHistory)
             $0.write(losses)
         }
     }
 
     /// Takes the lineage of a member if it prevails, and otherwise answers with the one that does.
-    mutating func receiveLineage(
+    mutating func receivePartitionHistory(
         _ reader: inout WireReader, on link: LinkID, through links: inout LinkTable,
         in membership: borrowing Membership,
         during handoff: inout Handoff, at now: Moment, into effects: inout NodeEffects
     ) throws(WireError) {
         let isAnswer = try reader.readUInt8() == 1
-        let (other, losses) = (try reader.readLineage(), try reader.readLosses())
+        let (other, losses) = (try reader.readPartitionHistory(), try reader.readLosses())
         followClock(in: membership, at: now)
-        guard !other.isAhead(of: now.wall, period: replica.kinship.period) else { return }
+        guard !other.isAhead(of: now.wall, period: replica.historyCheck.period) else { return }
         catchUp(with: other, in: membership, at: now)
-        if other.hasDeletions { lineage.hasDeletions = true }
-        guard !lineage.prevails(over: other) else {
-            if !isAnswer { tellLineage(isAnswer: true, on: link, through: &links, at: now) }
+        if other.hasDeletions { partitionHistory.hasDeletions = true }
+        guard !partitionHistory.prevails(over: other) else {
+            if !isAnswer { tellPartitionHistory(isAnswer: true, on: link, through: &links, at: now) }
             return
         }
         let members = losses.isEmpty ? [] : membership.members
@@ -187,20 +190,22 @@ struct TombstoneGC: Sendable {
             missing.add(loss)
         }
         // Also before it has joined: members may have handed it slots already.
-        if lineage.isEstranged(from: other, after: replica.kinship.oldAge) {
+        if partitionHistory.hasDiverged(from: other, after: replica.historyCheck.oldAge) {
             let wall = membership.isJoined ? replica.followClock(at: now) : now.wall
             giveUpEntries(
-                stampedBefore: wall - replica.kinship.oldAge, during: &handoff, at: now, into: &effects)
+                stampedBefore: wall - replica.historyCheck.oldAge, during: &handoff, at: now, into: &effects)
         }
-        lineage.adopt(other)
-        replica.kinship.marks = lineage.recentMarks
+        partitionHistory.adopt(other)
+        replica.historyCheck.marks = partitionHistory.recentMarks
     }
 
     /// Takes a lineage as proof that its latest period has begun.
     ///
     /// After a suspend it can arrive before any stamp that confirms the wall clock. By the time from before the suspend no entry
     /// would be old, and the node would adopt the lineage with all of them.
-    private mutating func catchUp(with other: Lineage, in membership: borrowing Membership, at now: Moment) {
+    private mutating func catchUp(
+        with other: PartitionHistory, in membership: borrowing Membership, at now: Moment
+    ) {
         guard membership.isJoined, let latest = other.generations.last else { return }
         let reached = min(latest.beganAt, now.wall)
         guard replica.followClock(at: now) < reached else { return }
@@ -213,12 +218,12 @@ struct TombstoneGC: Sendable {
         stampedBefore bound: WallTime, during handoff: inout Handoff, at now: Moment,
         into effects: inout NodeEffects
     ) {
-        guard let first = lineage.generations.first, first.beganAt < bound,
+        guard let first = partitionHistory.generations.first, first.beganAt < bound,
             !PlantedDefect.keptAfterAbsence.isPlanted
         else { return }
         separationCount += 1
         handoff.unsettleEverything(at: now)
-        replica.kinship.suspend {
+        replica.historyCheck.suspend {
             replica.store.removeAll(in: .all, stampedBefore: bound)
             for case let outbox? in replica.ownership.outboxes
             where outbox.dropCarried(stampedBefore: bound) == .wakesFlusher {
@@ -233,22 +238,24 @@ struct TombstoneGC: Sendable {
     mutating func giveUpOverdueCopies(
         during handoff: borrowing Handoff, outboxes: [Outbox], at now: Moment, into effects: inout NodeEffects
     ) {
-        let (ownership, bound) = (replica.ownership, replica.followClock(at: now) - replica.kinship.oldAge)
+        let (ownership, bound) = (
+            replica.ownership, replica.followClock(at: now) - replica.historyCheck.oldAge
+        )
         let (owned, others) = (ownership.localSlots, SlotSet.all.subtracting(ownership.localSlots))
         // The tombstones of others grow old while this machine is suspended, too.
         let time = replica.time.continuousTime(at: now.instant)
         // Who owns a slot again only because it is cut off has heard nothing. If that lasts, the lineage tells.
         let missingCount = missing.count(since: bound)
-        let isOutnumbered = ownership.hosts.count <= min(missingCount, lineage.recentMemberCount / 2)
+        let isOutnumbered = ownership.hosts.count <= min(missingCount, partitionHistory.recentMemberCount / 2)
         if missingCount == 0 || !handoff.isSettling && !isOutnumbered {
-            formerSlots.clear(replica.slots.settled(among: owned))
+            formerSlots.clear(replica.slots.synced(among: owned))
         }
         if !isOutnumbered { formerSlots.postpone(owned, at: time) }
         let doubted = outboxes.isEmpty ? SlotSet() : handoff.strays(among: others)
         formerSlots.clear(others.subtracting(doubted))
         formerSlots.doubt(doubted, at: time)
         let overdue = formerSlots.takeOverdue(owning: owned, at: time)
-        guard !overdue.isEmpty, lineage.hasDeletions else { return }
+        guard !overdue.isEmpty, partitionHistory.hasDeletions else { return }
         replica.store.removeAll(in: overdue, stampedBefore: bound)
         effects.overdueSlots.formUnion(overdue)
     }

@@ -5,7 +5,7 @@ import GridVersioning
 
 /// Keeps tombstones beyond their grace period for members that take part and cannot be repaired.
 ///
-/// A ``Lineage`` protects only from members that were apart. One that gossips with the cluster while another owner does not reach
+/// A ``PartitionHistory`` protects only from members that were apart. One that gossips with the cluster while another owner does not reach
 /// it shares the lineage, and keeps values that have been deleted. So a tombstone goes by age only when every member has answered
 /// a check that was made well after it, and has received the repairs.
 struct TombstoneRetention: Sendable {
@@ -25,7 +25,7 @@ struct TombstoneRetention: Sendable {
 
     /// Tells the store which tombstones to keep; returns the outboxes of the members that are due for a check.
     mutating func review(_ outboxes: [Outbox], of replica: Replica, at wall: WallTime) -> [Outbox] {
-        let (period, oldAge) = (replica.kinship.period, replica.kinship.oldAge)
+        let (period, oldAge) = (replica.historyCheck.period, replica.historyCheck.oldAge)
         let now = replica.clock.stamp(at: wall)
         peers = outboxes.map { outbox in
             peers.first { $0.outbox == outbox.number } ?? Peer(outbox: outbox.number, since: wall)

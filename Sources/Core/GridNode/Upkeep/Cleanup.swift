@@ -3,7 +3,7 @@ import GridPlacement
 import GridReplication
 import GridStore
 
-/// The removal of slots whose owners have confirmed everything that this node holds of them; see ``Disposal``.
+/// The removal of slots whose owners have confirmed everything that this node holds of them; see ``SlotCleanup``.
 ///
 /// It may end in the middle of a slot. What is left then is an outdated part of a copy, like that of any former owner.
 struct Cleanup: Sendable {

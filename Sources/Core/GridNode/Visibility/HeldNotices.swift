@@ -5,7 +5,7 @@ import GridReplication
 enum Notice: Sendable {
     /// For the subscribers at one member, or at all.
     case message(ChannelMessage, receiver: NodeID?)
-    case answer(CompletedSurvey)
+    case answer(CompletedQuery)
 
     /// About how much memory it takes.
     var byteCount: Int {

@@ -70,7 +70,7 @@ struct OutboxDrain: ~Copyable {
     )
         -> [Backlog]
     {
-        replica.sendAllNews(waking: &rpc.effects.wokenOutboxes)
+        replica.sendAllInvalidations(waking: &rpc.effects.wokenOutboxes)
         overdue.removeAll { backlog in
             ownership.outbox(of: backlog.outbox.peer) !== backlog.outbox
                 || backlog.outbox.isAcknowledged(upTo: backlog.position, at: now)

@@ -205,7 +205,7 @@ struct VisibilityBarrier: ~Copyable {
     /// A message is lost for a member that cannot be reached now.
     private func release(_ notice: Notice, over rpc: inout PeerRPC, at now: Moment) {
         switch notice {
-        case .answer(let survey): rpc.effects.surveyed.append(survey)
+        case .answer(let clusterQuery): rpc.effects.completedQueries.append(clusterQuery)
         case .message(let message, let receiver):
             // By its name, because a node that rejoins takes a new epoch.
             if receiver?.hasSameName(as: rpc.links.local.node) ?? true {

@@ -63,43 +63,46 @@ struct AnswerAdoption {
     // MARK: Orders
 
     /// Lets every reader at this node see what its user is about to be told of an order; returns that.
-    func adopt(_ answer: OrderAnswer, of order: borrowing Order, isDecidedHere: Bool, at wall: WallTime)
+    func adopt(
+        _ answer: ForwardedAnswer, of forwarded: borrowing ForwardedRequest, isDecidedHere: Bool,
+        at wall: WallTime
+    )
         -> CacheAnswer?
     {
-        let decision = order.decision
+        let operation = forwarded.operation
         let isByKey = replica.recentWrites.isByKey
         if isByKey {
-            note(answer, of: order, at: wall)
-        } else if order.history.hasDetoured {
-            noteStandIn(answer, of: order, at: wall)
+            note(answer, of: forwarded, at: wall)
+        } else if forwarded.history.hasDetoured {
+            noteStandIn(answer, of: forwarded, at: wall)
         }
         replica.recentWrites.noteWrite(
-            in: order.slot,
-            isCovered: isByKey || decision.isPlainRead || isDecidedHere && replica.owns(order.slot),
-            mayRemove: decision.mayRemove, at: wall)
-        if replica.hotCache.isEnabled, !decision.isPlainRead {
-            for key in decision.keys { replica.hotCache.removeCopy(ofKey: key.span) }
+            in: forwarded.slot,
+            isCovered: isByKey || operation.isPlainRead || isDecidedHere && replica.owns(forwarded.slot),
+            mayRemove: operation.mayRemove, at: wall)
+        if replica.nearCache.isEnabled, !operation.isPlainRead {
+            for key in operation.keys { replica.nearCache.removeCopy(ofKey: key.span) }
         }
         switch answer {
         case .decided(let decided, let copies):
-            guard !isDecidedHere, decision.isUpdate else { return decided }
-            let isMerged = !copies.isEmpty && merges(order.slot)
-            for copy in copies where isMerged { _ = merge(copy, of: order, at: wall) }
+            guard !isDecidedHere, operation.isUpdate else { return decided }
+            let isMerged = !copies.isEmpty && merges(forwarded.slot)
+            for copy in copies where isMerged { _ = merge(copy, of: forwarded, at: wall) }
             let steps: [CacheAnswer]? = if case .decided(let steps) = decided { steps } else { nil }
-            let isLeasing = decision.labelling == .leasing
-            for step in 0..<decision.stepCount {
-                guard let key = decision.update(atStep: step)?.key else { continue }
+            let isLeasing = operation.labelling == .leasing
+            for step in 0..<operation.stepCount {
+                guard let key = operation.update(atStep: step)?.key else { continue }
                 announce(
                     steps?[step] ?? decided, ofKey: key.span, isMerged: isMerged,
                     wakesWaiters: !isLeasing)
             }
             return decided
         case .read(let form, _, let absentSince, let wholeByteCount):
-            let key = decision.key
-            if let form, !isDecidedHere, !decision.isPlainRead, wholeByteCount == nil {
-                keep(form, ofKey: key.span, in: order.slot, at: wall)
+            let key = operation.key
+            if let form, !isDecidedHere, !operation.isPlainRead, wholeByteCount == nil {
+                keep(form, ofKey: key.span, in: forwarded.slot, at: wall)
             }
-            if order.terms.watches { return watched(form?.metadata, absentSince: absentSince) }
+            if forwarded.options.watches { return watched(form?.metadata, absentSince: absentSince) }
             return form.map {
                 replica.answer(from: $0, ofKey: key.span, at: wall).asPart(ofByteCount: wholeByteCount)
             }
@@ -110,10 +113,12 @@ struct AnswerAdoption {
     }
 
     /// Without zones a write is noted by key only if a stand-in may have decided it.
-    private func noteStandIn(_ answer: OrderAnswer, of order: borrowing Order, at wall: WallTime) {
+    private func noteStandIn(
+        _ answer: ForwardedAnswer, of forwarded: borrowing ForwardedRequest, at wall: WallTime
+    ) {
         guard case .decided(let decided, _) = answer else { return }
-        for step in 0..<order.decision.stepCount {
-            guard let key = order.decision.update(atStep: step)?.key,
+        for step in 0..<forwarded.operation.stepCount {
+            guard let key = forwarded.operation.update(atStep: step)?.key,
                 let version = decided.version(atStep: step)
             else { continue }
             replica.recentWrites.note(version, for: replica.fingerprint(of: key.span), at: wall)
@@ -122,16 +127,17 @@ struct AnswerAdoption {
         }
     }
 
-    private func note(_ answer: OrderAnswer, of order: borrowing Order, at wall: WallTime) {
-        let decision = order.decision
-        if case .read(let key, isThorough: true) = decision, case .read(let form, _, _, _) = answer {
+    private func note(_ answer: ForwardedAnswer, of forwarded: borrowing ForwardedRequest, at wall: WallTime)
+    {
+        let operation = forwarded.operation
+        if case .read(let key, isThorough: true) = operation, case .read(let form, _, _, _) = answer {
             note(form?.metadata.version, for: replica.fingerprint(of: key.span), at: wall)
         }
-        guard case .decided(let decided, let copies) = answer, decision.isUpdate else { return }
+        guard case .decided(let decided, let copies) = answer, operation.isUpdate else { return }
         // A later order must not overtake the write on its way from the near owner to the primary.
-        if order.terms.nearFloor != nil { replica.recentWrites.noteUnordered(at: wall) }
-        for step in 0..<decision.stepCount {
-            guard let update = decision.update(atStep: step), !update.isRead else { continue }
+        if forwarded.options.nearFloor != nil { replica.recentWrites.noteUnordered(at: wall) }
+        for step in 0..<operation.stepCount {
+            guard let update = operation.update(atStep: step), !update.isRead else { continue }
             let key = update.key
             let version = decided.version(atStep: step) ?? copies.first { $0.step == step }?.metadata.version
             note(version, for: replica.fingerprint(of: key.span), at: wall)
@@ -149,10 +155,10 @@ struct AnswerAdoption {
     }
 
     /// Whether this node's copy includes what `answer` reports; `nil` unless the decision has one key, which holds a large string here.
-    func holdsLargeString(of decision: Decision, asNewAs answer: CacheAnswer) -> Bool? {
-        let key = decision.key
-        guard decision.keys.allSatisfy({ $0 == key }),
-            let version = (0..<decision.stepCount).compactMap(answer.version).max()
+    func holdsLargeString(of operation: KeyOperation, asNewAs answer: CacheAnswer) -> Bool? {
+        let key = operation.key
+        guard operation.keys.allSatisfy({ $0 == key }),
+            let version = (0..<operation.stepCount).compactMap(answer.version).max()
         else { return nil }
         var isAsNew: Bool?
         replica.store.visitStoredEntry(forKey: key.span, in: KeySlot(of: key.span), extent: .outline) {
@@ -164,24 +170,28 @@ struct AnswerAdoption {
     }
 
     /// Merges the copies that are patches or deltas; returns `false` when one does not follow what is held here.
-    func mergeDifferences(among copies: [OrderedCopy], of order: borrowing Order, at wall: WallTime) -> Bool {
-        for copy in copies where (copy.delta != nil || copy.metadata.isCollection) && replica.owns(order.slot)
-        {
-            guard merge(copy, of: order, at: wall) else { return false }
+    func mergeDifferences(
+        among copies: [OrderedCopy], of forwarded: borrowing ForwardedRequest, at wall: WallTime
+    ) -> Bool {
+        for copy in copies
+        where (copy.delta != nil || copy.metadata.isCollection) && replica.owns(forwarded.slot) {
+            guard merge(copy, of: forwarded, at: wall) else { return false }
         }
         return true
     }
 
     /// Returns `false` when the copy needs a base that is not held here.
-    private func merge(_ copy: OrderedCopy, of order: borrowing Order, at wall: WallTime) -> Bool {
-        guard let update = order.decision.update(atStep: copy.step) else { return true }
+    private func merge(_ copy: OrderedCopy, of forwarded: borrowing ForwardedRequest, at wall: WallTime)
+        -> Bool
+    {
+        guard let update = forwarded.operation.update(atStep: copy.step) else { return true }
         if let delta = copy.delta {
             return DeltaMerger(replica: replica).merge(delta, forKey: update.key.span, at: wall)
         }
         let sent: [UInt8]? = if case .store(let value) = update.value { value } else { nil }
         guard let stored = copy.bytes ?? sent else { return true }
         return merge(
-            copy.metadata, stored.span, forKey: update.key.span, in: order.slot, at: wall)
+            copy.metadata, stored.span, forKey: update.key.span, in: forwarded.slot, at: wall)
     }
 }
 

@@ -10,10 +10,10 @@ struct CoveredVersions: Sendable {
 
     /// Remembers a version until `end`, when no order that may have made it is under way any more.
     func note(_ version: Version, ofKey key: Span<UInt8>, until end: Instant) {
-        versions.update(HotCache.hash(of: key)) { $0 = (version, end) }
+        versions.update(NearCache.hash(of: key)) { $0 = (version, end) }
     }
 
-    func version(ofKey key: Span<UInt8>) -> Version? { versions[HotCache.hash(of: key)]?.version }
+    func version(ofKey key: Span<UInt8>) -> Version? { versions[NearCache.hash(of: key)]?.version }
 
     func expire(at now: Instant) { versions.removeAll { $0.end <= now } }
 }

@@ -4,15 +4,15 @@ import GridVersioning
 
 /// An attempt of an order whose outcome is unknown: it tells which versions that attempt may have written.
 struct EarlierAttempt: Sendable {
-    private let doubt: OrderTerms.Doubt
+    private let doubt: ForwardedRequestOptions.Doubt
     /// A member that has left, or that is not the primary here, may have passed the order on to any other.
     private let mayHavePassedOn: Bool
     private let local: OriginTag
 
     /// `nil` when the order has had no such attempt.
-    init?(of order: borrowing Order, at replica: Replica) {
-        guard let doubt = order.history.doubt(inheriting: order.terms) else { return nil }
-        let (ownership, slot) = (replica.ownership, order.slot)
+    init?(of forwarded: borrowing ForwardedRequest, at replica: Replica) {
+        guard let doubt = forwarded.history.doubt(inheriting: forwarded.options) else { return nil }
+        let (ownership, slot) = (replica.ownership, forwarded.slot)
         (self.doubt, local) = (doubt, replica.origin)
         mayHavePassedOn =
             ownership.member(withOrigin: doubt.suspect) != nil

@@ -59,7 +59,7 @@ package final class KeyLocks: Sendable {
     /// Whether a lock of somebody else than `holder` stops a request for the key; it passes, and so ends, one that has timed out.
     @inline(never)
     func blocks(_ key: Span<UInt8>, against holder: UInt64 = 0, at now: Instant) -> Bool {
-        let hash = HotCache.hash(of: key)
+        let hash = NearCache.hash(of: key)
         guard locks.mayContain(hash) else { return false }
         var isHeld = false
         locks.update(hash) { lock in
@@ -76,7 +76,7 @@ package final class KeyLocks: Sendable {
 
     func holdsAll(of keys: [[UInt8]], for holder: UInt64, at now: Instant) -> Bool {
         keys.allSatisfy {
-            locks[HotCache.hash(of: $0.span)].map { $0.holder == holder && now < $0.end } ?? false
+            locks[NearCache.hash(of: $0.span)].map { $0.holder == holder && now < $0.end } ?? false
         }
     }
 
@@ -85,7 +85,7 @@ package final class KeyLocks: Sendable {
         _ keys: [[UInt8]], for holder: UInt64, waitingSince start: Instant, until end: Instant,
         at now: Instant
     ) -> Bool {
-        let hashes = keys.map { HotCache.hash(of: $0.span) }
+        let hashes = keys.map { NearCache.hash(of: $0.span) }
         return grants.withLock { grants in
             guard !grants.isClosed || locks.values.contains(where: { $0.holder == holder && now < $0.end })
             else {
@@ -127,7 +127,7 @@ package final class KeyLocks: Sendable {
         dequeue(waiter, from: keys.filter { slot < KeySlot(of: $0.span) }, at: now)
         var end: Instant?
         for key in keys where KeySlot(of: key.span) <= slot {
-            locks.update(HotCache.hash(of: key.span)) { held in
+            locks.update(NearCache.hash(of: key.span)) { held in
                 var lock = held.take() ?? Lock()
                 if KeySlot(of: key.span) == slot, now < lock.end || lock.hasWaiter(olderThan: start) {
                     end = min(end ?? .distantFuture, now < lock.end ? lock.end : .distantFuture)
@@ -171,7 +171,7 @@ package final class KeyLocks: Sendable {
     private func change(_ keys: [[UInt8]], at now: Instant, _ body: (inout Lock) -> Bool) {
         var next: [LockWaiter] = []
         for key in keys {
-            locks.update(HotCache.hash(of: key.span)) { held in
+            locks.update(NearCache.hash(of: key.span)) { held in
                 guard var lock = held.take() else { return }
                 if body(&lock), lock.end <= now, let first = lock.queue.first?.waiter, first != next.last {
                     next.append(first)

@@ -16,7 +16,7 @@ struct LockWaits: ~Copyable {
     private struct Wait: Sendable {
         let keys: [[UInt8]]
         /// `nil` during its turn.
-        var order: Order?
+        var forwarded: ForwardedRequest?
         var dueAt = Instant.distantFuture
     }
 
@@ -39,14 +39,14 @@ struct LockWaits: ~Copyable {
     var nextDeadline: Instant { timetable.next }
 
     /// Queues an order that a lock has stopped.
-    mutating func add(_ order: consuming Order, at now: Instant) {
-        let (keys, former) = (order.decision.keys, order.lockTicket.map(Key.init))
+    mutating func add(_ forwarded: consuming ForwardedRequest, at now: Instant) {
+        let (keys, former) = (forwarded.operation.keys, forwarded.lockTicket.map(Key.init))
         let key = former.flatMap { waits.contains($0) ? $0 : nil } ?? waits.insert(Wait(keys: keys))
-        order.lockTicket = key.rawValue
+        forwarded.lockTicket = key.rawValue
         let end = locks.enqueue(
-            LockWaiter(plane: plane, ticket: key.rawValue), for: keys, since: order.beganAt, at: now)
-        let dueAt = min(end ?? now + .milliseconds(1), now + interval, order.endsAt)
-        waits[key] = Wait(keys: keys, order: order, dueAt: dueAt)
+            LockWaiter(plane: plane, ticket: key.rawValue), for: keys, since: forwarded.beganAt, at: now)
+        let dueAt = min(end ?? now + .milliseconds(1), now + interval, forwarded.endsAt)
+        waits[key] = Wait(keys: keys, forwarded: forwarded, dueAt: dueAt)
         timetable.add(key, at: dueAt)
     }
 
@@ -60,15 +60,15 @@ struct LockWaits: ~Copyable {
     }
 
     /// Returns the order of a waiter, unless it has ended; ``endTurn(of:at:)`` has to follow.
-    mutating func beginTurn(of waiter: LockWaiter) -> Order? {
+    mutating func beginTurn(of waiter: LockWaiter) -> ForwardedRequest? {
         precondition(waiter.plane == plane, "plane \(plane) is told of a waiter of plane \(waiter.plane)")
-        return waits.update(Key(rawValue: waiter.ticket)) { $0.order.take() } ?? nil
+        return waits.update(Key(rawValue: waiter.ticket)) { $0.forwarded.take() } ?? nil
     }
 
     /// Takes the waiter out of its queues, unless its order was added again.
     mutating func endTurn(of waiter: LockWaiter, at now: Instant) {
         let key = Key(rawValue: waiter.ticket)
-        guard waits.read(key, { $0.order == nil }) == true, let wait = waits.remove(key) else { return }
+        guard waits.read(key, { $0.forwarded == nil }) == true, let wait = waits.remove(key) else { return }
         locks.dequeue(waiter, from: wait.keys, at: now)
         timetable.skip { [waits] in !waits.contains($0) }
     }

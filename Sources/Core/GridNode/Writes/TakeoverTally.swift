@@ -22,32 +22,32 @@ struct TakeoverTally: Sendable {
     private let isEverybody: Bool
     private var isPlacedAlike = true
     /// Whether a member of wire 1.0 is among them, which cannot say how far it has come.
-    private var hasLegacyWitness = false
-    private var leftovers = Testimony.Leftovers.nowhere
+    private var hasLegacyRespondent = false
+    private var leftovers = ReplicaQueryResponse.Leftovers.nowhere
     private var placedAt: HybridTimestamp
     private var delivered = HybridTimestamp(packed: .max)
 
-    init(_ ownership: Ownership, witnessCount: Int) {
+    init(_ ownership: Ownership, respondentCount: Int) {
         self.ownership = ownership
-        isEverybody = witnessCount == ownership.table.members.count - 1
+        isEverybody = respondentCount == ownership.table.members.count - 1
         placedAt = ownership.placedAt
     }
 
-    mutating func add(_ testimony: Testimony, of node: UInt16) {
-        switch testimony.primary {
+    mutating func add(_ queryResponse: ReplicaQueryResponse, of node: UInt16) {
+        switch queryResponse.primary {
         case .undisputed: break
-        case .witness(let isConfirmed):
+        case .respondent(let isConfirmed):
             if dispute?.isConfirmed != true { dispute = Dispute(node: node, isConfirmed: isConfirmed) }
         case .other(let member):
             // One that is known speaks for itself, or is gone.
             if dispute == nil, !ownership.knows(member) { dispute = Dispute(node: node, isConfirmed: false) }
         }
-        guard let watermark = testimony.watermark else {
-            hasLegacyWitness = true
+        guard let watermark = queryResponse.watermark else {
+            hasLegacyRespondent = true
             return
         }
         if watermark.placement != ownership.table.fingerprint { isPlacedAlike = false }
-        if testimony.leftovers.rawValue > leftovers.rawValue { leftovers = testimony.leftovers }
+        if queryResponse.leftovers.rawValue > leftovers.rawValue { leftovers = queryResponse.leftovers }
         placedAt = max(placedAt, watermark.placedAt)
         delivered = min(delivered, watermark.delivered)
     }
@@ -57,14 +57,14 @@ struct TakeoverTally: Sendable {
     /// - Precondition: all witnesses have answered.
     func confirm(_ slots: [KeySlot], at replica: Replica) {
         guard dispute == nil, isPlacedAlike, placedAt <= delivered, leftovers != .inThisSlot,
-            !hasLegacyWitness || slots.allSatisfy(replica.isSettled)
+            !hasLegacyRespondent || slots.allSatisfy(replica.isSynced)
         else { return }
         // A pipeline begins many polls at once, and only the first of them is to go through all slots.
-        guard !slots.allSatisfy(replica.primacy.confirmed.contains) else { return }
+        guard !slots.allSatisfy(replica.primaryState.confirmed.contains) else { return }
         let vetoes = Vetoes(replica: replica)
         guard !slots.contains(where: vetoes.hasVeto) else { return }
-        let isForAll = isEverybody && leftovers == .nowhere && !hasLegacyWitness && !vetoes.mayHaveAny
-        replica.primacy.confirm(
+        let isForAll = isEverybody && leftovers == .nowhere && !hasLegacyRespondent && !vetoes.mayHaveAny
+        replica.primaryState.confirm(
             SlotSet(isForAll ? ownership.primarySlots : slots.filter(ownership.isPrimary)), by: ownership,
             delivered: delivered)
     }

@@ -27,9 +27,9 @@ struct WriteConfirmer: ~Copyable {
     }
 
     struct Confirmation: Sendable {
-        let order: Order
+        let forwarded: ForwardedRequest
         /// What is told when enough copies are held; `nil` once the client has an answer, while further owners are waited for.
-        var answer: OrderAnswer?
+        var answer: ForwardedAnswer?
         var parts: [Part]
         /// Both count the parts, and the recalls that are under way.
         var unacknowledgedCount: Int
@@ -38,9 +38,9 @@ struct WriteConfirmer: ~Copyable {
         let directWrite: UInt64
 
         /// Counts a part or a recall as done; returns the answer if it was the last one.
-        mutating func acknowledge() -> OrderStep? {
+        mutating func acknowledge() -> ForwardingStep? {
             unacknowledgedCount -= 1
-            return unacknowledgedCount == 0 ? answer.take().map { .pace(order, $0) } : nil
+            return unacknowledgedCount == 0 ? answer.take().map { .pace(forwarded, $0) } : nil
         }
     }
 
@@ -71,22 +71,23 @@ struct WriteConfirmer: ~Copyable {
 
     /// - Precondition: there are writes.
     mutating func begin(
-        _ order: Order, _ writes: [OrderExecutor.DecidedWrite], answer: OrderAnswer, over rpc: inout PeerRPC,
+        _ forwarded: ForwardedRequest, _ writes: [ForwardedRequestExecutor.DecidedWrite],
+        answer: ForwardedAnswer, over rpc: inout PeerRPC,
         at now: Moment
-    ) -> OrderStep? {
+    ) -> ForwardingStep? {
         let parts = writes.map {
-            Part(key: $0.key, write: $0.write, copies: WriteOperation($0.write, order.concern))
+            Part(key: $0.key, write: $0.write, copies: WriteOperation($0.write, forwarded.concern))
         }
         let key = confirmations.insert(
             Confirmation(
-                order: order, answer: answer, parts: parts, unacknowledgedCount: parts.count,
+                forwarded: forwarded, answer: answer, parts: parts, unacknowledgedCount: parts.count,
                 unfinishedCount: parts.count,
                 directWrite: replica.directWrites.begin()))
-        timetable.add(.expire(key), at: order.endsAt)
-        recallCopies(of: parts, for: key, order, over: &rpc, at: now)
-        var step: OrderStep?
+        timetable.add(.expire(key), at: forwarded.endsAt)
+        recallCopies(of: parts, for: key, forwarded, over: &rpc, at: now)
+        var step: ForwardingStep?
         for index in parts.indices {
-            rpc.effects.wokenOutboxes += parts[index].write.wokenByNews
+            rpc.effects.wokenOutboxes += parts[index].write.wokenByInvalidation
             step =
                 send(index, of: key, to: parts[index].copies.waitingNodes, over: &rpc, at: now)
                 ?? step
@@ -99,7 +100,7 @@ struct WriteConfirmer: ~Copyable {
         _ receipt: ReplicationReceipt?, isOwner: Bool = true, missing: RefusedDelta? = nil, from node: UInt16,
         about index: Int,
         for key: Key, over rpc: inout PeerRPC, at now: Moment
-    ) -> OrderStep? {
+    ) -> ForwardingStep? {
         guard let (name, write) = confirmations.read(key, { ($0.parts[index].key, $0.parts[index].write) })
         else { return nil }
         if receipt == .lacksBase {
@@ -128,8 +129,8 @@ struct WriteConfirmer: ~Copyable {
     }
 
     /// A member has dropped its near copies, or is not waited for any longer.
-    mutating func endRecall(for key: Key, over rpc: inout PeerRPC) -> OrderStep? {
-        var step: OrderStep?
+    mutating func endRecall(for key: Key, over rpc: inout PeerRPC) -> ForwardingStep? {
+        var step: ForwardingStep?
         let isFinished = confirmations.update(key) { confirmation in
             step = confirmation.acknowledge()
             confirmation.unfinishedCount -= 1
@@ -140,7 +141,7 @@ struct WriteConfirmer: ~Copyable {
     }
 
     /// Does one thing that is due; returns `false` when there is none.
-    mutating func takeDue(into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
+    mutating func takeDue(into step: inout ForwardingStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         guard let task = timetable.takeDue(at: now.instant) else { return false }
         switch task {
         case .expire(let key): step = expire(key, over: &rpc)
@@ -153,14 +154,15 @@ struct WriteConfirmer: ~Copyable {
     // MARK: Private
 
     private mutating func recallCopies(
-        of parts: [Part], for key: Key, _ order: borrowing Order, over rpc: inout PeerRPC, at now: Moment
+        of parts: [Part], for key: Key, _ forwarded: borrowing ForwardedRequest, over rpc: inout PeerRPC,
+        at now: Moment
     ) {
-        let end = now.instant + min(configuration.patience, order.endsAt.elapsed(since: now.instant) / 2)
-        for holder in replica.copyHolders(toRecallFor: order.concern, at: now.instant) {
+        let end = now.instant + min(configuration.patience, forwarded.endsAt.elapsed(since: now.instant) / 2)
+        for holder in replica.copyHolders(toRecallFor: forwarded.concern, at: now.instant) {
             let request = rpc.ask(
                 holder.address, kind: DataKind.recall, purpose: .write(.recall(key)), at: now
             ) {
-                for part in parts { $0.write(HotCache.hash(of: part.key.span)) }
+                for part in parts { $0.write(NearCache.hash(of: part.key.span)) }
             }
             guard let request else { continue }
             rpc.set(.request(request), at: end)
@@ -173,12 +175,12 @@ struct WriteConfirmer: ~Copyable {
 
     private mutating func send(
         _ index: Int, of key: Key, to nodes: [UInt16], over rpc: inout PeerRPC, at now: Moment
-    ) -> OrderStep? {
-        guard let (part, trace) = confirmations.read(key, { ($0.parts[index], $0.order.trace) }) else {
+    ) -> ForwardingStep? {
+        guard let (part, trace) = confirmations.read(key, { ($0.parts[index], $0.forwarded.trace) }) else {
             return nil
         }
         let (ownership, form) = (part.write.ownership, form(of: part))
-        var step: OrderStep?
+        var step: ForwardingStep?
         for node in nodes {
             // When memory is so short that the entry was evicted as soon as it was written, the outbox says so.
             let request = form.flatMap { held in
@@ -216,8 +218,8 @@ struct WriteConfirmer: ~Copyable {
     private mutating func advance(
         _ index: Int, of key: Key, over rpc: inout PeerRPC,
         _ event: (inout WriteOperation) -> WriteOperation.Step
-    ) -> OrderStep? {
-        var step: OrderStep?
+    ) -> ForwardingStep? {
+        var step: ForwardingStep?
         let isFinished = confirmations.update(key) { confirmation in
             let wasComplete = confirmation.parts[index].copies.isComplete
             switch event(&confirmation.parts[index].copies) {
@@ -225,7 +227,8 @@ struct WriteConfirmer: ~Copyable {
             case .acknowledged: step = confirmation.acknowledge()
             case .failed(let failure):
                 guard let answer = confirmation.answer.take() else { break }
-                step = .answer(confirmation.order, answer.failing(confirmation.parts[index].failure(failure)))
+                step = .answer(
+                    confirmation.forwarded, answer.failing(confirmation.parts[index].failure(failure)))
             }
             if !wasComplete, confirmation.parts[index].copies.isComplete { confirmation.unfinishedCount -= 1 }
             return confirmation.unfinishedCount == 0
@@ -235,7 +238,7 @@ struct WriteConfirmer: ~Copyable {
     }
 
     private mutating func askStrangers(_ index: Int, of key: Key, over rpc: inout PeerRPC, at now: Moment)
-        -> OrderStep?
+        -> ForwardingStep?
     {
         guard var part = confirmations.read(key, { $0.parts[index] }), part.copies.hasStrangers else {
             return nil
@@ -254,7 +257,7 @@ struct WriteConfirmer: ~Copyable {
         return send(index, of: key, to: nodes, over: &rpc, at: now)
     }
 
-    private mutating func expire(_ key: Key, over rpc: inout PeerRPC) -> OrderStep? {
+    private mutating func expire(_ key: Key, over rpc: inout PeerRPC) -> ForwardingStep? {
         guard let confirmation = confirmations[key] else { return nil }
         for part in confirmation.parts where !part.copies.waitingNodes.isEmpty {
             leaveToOutbox(part.write, key: part.key, nodes: part.copies.waitingNodes, into: &rpc.effects)
@@ -268,7 +271,7 @@ struct WriteConfirmer: ~Copyable {
         let (answered, required, silent) = part.copies.progress
         let failure = OperationFailure.timedOut(
             answered: answered, required: required, silent: part.write.ownership.nodes(silent))
-        return .answer(confirmation.order, answer.failing(failure))
+        return .answer(confirmation.forwarded, answer.failing(failure))
     }
 
     private mutating func finish(_ key: Key, over rpc: inout PeerRPC) {
@@ -318,9 +321,9 @@ extension WriteConfirmer.Part {
     }
 }
 
-extension OrderAnswer {
+extension ForwardedAnswer {
     /// A failure in place of this answer; the change was made all the same, so the entry node still gets its copies.
-    fileprivate func failing(_ failure: OperationFailure) -> OrderAnswer {
+    fileprivate func failing(_ failure: OperationFailure) -> ForwardedAnswer {
         guard case .decided(_, let copies) = self else { return .decided(.failed(failure)) }
         return .decided(.failed(failure), copies: copies)
     }
@@ -355,6 +358,6 @@ extension Replica.AcceptedWrite {
         return Self(
             slot: slot, version: version, ownership: ownership,
             owners: ownership.table.owners(of: slot),
-            isHeldLocally: isHeldLocally, carried: isHeldLocally ? nil : form, wokenByNews: [])
+            isHeldLocally: isHeldLocally, carried: isHeldLocally ? nil : form, wokenByInvalidation: [])
     }
 }

@@ -65,7 +65,7 @@ struct NearRoute: Hashable, Sendable {
         atLeast floor: Version
     ) -> Readiness {
         // Looked up before the store, as for any read.
-        let isSynced = replica.isSettled(slot)
+        let isSynced = replica.isSynced(slot)
         let held = replica.store.metadata(forKey: key, in: slot)?.version
         let isInformed = isSynced || update?.isBlind == true || held != nil && update?.isRead != true
         guard replica.owns(slot), isInformed else { return .unable }

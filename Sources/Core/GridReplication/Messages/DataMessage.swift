@@ -28,8 +28,8 @@ package enum DataKind {
     ///
     /// They come as batches, not as an answer.
     package static let request: UInt8 = 42
-    /// Keys that have changed, of which the receiver keeps copies: a ``NewsMessage``.
-    package static let news: UInt8 = 43
+    /// Keys that have changed, of which the receiver keeps copies: a ``InvalidationMessage``.
+    package static let keyInvalidations: UInt8 = 43
     /// Up to when the sender has everything that the receiver accepted for it.
     package static let watermark: UInt8 = 44
     /// The answer to that: a ``Watermark``.
@@ -39,9 +39,9 @@ package enum DataKind {
     /// The answer to such a read: ``BoundedAnswer``.
     package static let boundedAnswer: UInt8 = 47
     /// What the receiver holds of all keys: ``MemberQuestion``.
-    package static let survey: UInt8 = 48
+    package static let clusterQuery: UInt8 = 48
     /// The answer to that: ``MemberAnswer``.
-    package static let surveyAnswer: UInt8 = 49
+    package static let clusterQueryAnswer: UInt8 = 49
     /// A ``ChannelMessage`` for those who listen at the receiver; nobody answers.
     package static let publish: UInt8 = 50
     /// A batch that is to be passed on to an owner whom its sender does not reach.
@@ -55,13 +55,13 @@ package enum DataKind {
     /// The answer to a request that its receiver does not understand: the kind of that request.
     package static let unsupported: UInt8 = 55
     /// What the receiver holds of a key, and whom it takes for the primary.
-    package static let inquiry: UInt8 = 56
+    package static let replicaQuery: UInt8 = 56
     /// The answer to an inquiry.
-    package static let testimony: UInt8 = 57
+    package static let replicaQueryResponse: UInt8 = 57
     /// A change or a read that the primary of its slot shall put into order.
-    package static let order: UInt8 = 58
+    package static let forwardedRequest: UInt8 = 58
     /// The answer to an order.
-    package static let orderAnswer: UInt8 = 59
+    package static let forwardedAnswer: UInt8 = 59
     /// One of the two steps of a flush.
     package static let flush: UInt8 = 60
     /// The answer to that.
@@ -123,7 +123,8 @@ package enum DataKind {
     /// Whether a kind is an answer that this version knows.
     package static func isAnswer(_ kind: UInt8) -> Bool {
         !isRequest(kind) && (replicated...changesAnswer).contains(kind) && kind != replicateWithDeltas + 1
-            && kind != news && kind != replicateIndirectly && kind != trace || kind == recallAnswer
+            && kind != keyInvalidations && kind != replicateIndirectly && kind != trace
+            || kind == recallAnswer
             || kind == drainAnswer || kind == sharedPollAnswer || kind == readPostponed
     }
 }
@@ -210,7 +211,7 @@ package enum ReplicaAnswer: Hashable, Sendable {
     /// It holds a version, which may be a tombstone or expired.
     case held(StoredForm)
     /// It holds nothing. When it is settled, it would have known of an entry.
-    case nothing(isSettled: Bool)
+    case nothing(isSynced: Bool)
 
     /// What it holds, if anything.
     package var form: StoredForm? {

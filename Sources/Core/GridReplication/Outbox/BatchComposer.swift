@@ -245,7 +245,7 @@ struct BatchComposer {
         }
         if let cursor {
             scan = .slot(delivery, from: cursor, sentCount: entryCount - countBefore)
-        } else if delivery.isHandOver, delivery.range == nil {
+        } else if delivery.isHandoff, delivery.range == nil {
             finishedSlots.insert(delivery.slot)
         } else if delivery.hasVeto {
             content.finishedSlots.insert(delivery.slot)
@@ -253,7 +253,7 @@ struct BatchComposer {
     }
 
     /// Returns the caller's buffer, with the batch unless that is empty.
-    mutating func finish(settledSlots: SlotSet) -> WireWriter {
+    mutating func finish(syncedSlots: SlotSet) -> WireWriter {
         guard !isEmpty else { return exchange(&entries, with: WireWriter()) }
         let end = entries.count
         if content.deltaCount > 0 {
@@ -263,7 +263,7 @@ struct BatchComposer {
         }
         entries.writeCount(entryCount)
         entries.move(from: end, before: start)
-        entries.write(settledSlots)
+        entries.write(syncedSlots)
         return exchange(&entries, with: WireWriter())
     }
 }

@@ -98,8 +98,8 @@ package final class Outbox: Sendable {
     }
 
     /// Forgets the handoffs that have not been sent, except those of the slots that the member still owns.
-    package func cancelHandOvers(except owned: SlotSet = SlotSet()) {
-        state.withLock { $0.cancelHandOvers(except: owned) }
+    package func cancelHandoffs(except owned: SlotSet = SlotSet()) {
+        state.withLock { $0.cancelHandoffs(except: owned) }
     }
 
     /// Remembers that the owner asked for entries of a slot.
@@ -112,35 +112,37 @@ package final class Outbox: Sendable {
     // MARK: News for a member that keeps copies
 
     /// Remembers that a key has changed of which the member keeps a copy, although it is no owner.
-    package func enqueue(_ news: ChangeNews) -> Admission { changeNews { $0.append(news) } }
+    package func enqueue(_ invalidation: KeyInvalidation) -> Admission {
+        updateInvalidations { $0.append(invalidation) }
+    }
 
     /// Makes the member drop all its copies of this node's keys.
-    package func interruptNews() -> Admission { changeNews { $0.interrupt() } }
+    package func interruptInvalidations() -> Admission { updateInvalidations { $0.interrupt() } }
 
     /// The member wants to serve its copies until `end` of its own clock, and may once it has all news up to now.
     package func renewCopyLease(until end: Instant, localEnd: Instant) -> Admission {
-        changeNews { $0.renew(until: end, localEnd: localEnd) }
+        updateInvalidations { $0.renew(until: end, localEnd: localEnd) }
     }
 
     /// When the member has stopped serving copies at the latest, by this node's clock.
-    package var copyLeaseEnd: Instant { state.withLock { $0.news.localLeaseEnd } }
+    package var copyLeaseEnd: Instant { state.withLock { $0.invalidations.localLeaseEnd } }
 
     /// Removes and returns the news that waits; every flush begins with this.
-    package func takeNews() -> [NewsMessage] {
+    package func takeInvalidations() -> [InvalidationMessage] {
         state.withLock { state in
             state.isExpedited = false
-            return state.news.takeMessages(stream: number)
+            return state.invalidations.takeMessages(stream: number)
         }
     }
 
     /// The member has applied the news up to the message with this number; `nil` when it has not said so.
-    package func acknowledgeNews(upTo number: UInt64?) {
-        state.withLock { $0.news.acknowledge(upTo: number) }
+    package func acknowledgeInvalidations(upTo number: UInt64?) {
+        state.withLock { $0.invalidations.acknowledge(upTo: number) }
     }
 
-    private func changeNews(_ change: (inout NewsQueue) -> Void) -> Admission {
+    private func updateInvalidations(_ change: (inout InvalidationQueue) -> Void) -> Admission {
         state.withLock { state in
-            change(&state.news)
+            change(&state.invalidations)
             return state.wake()
         }
     }
@@ -186,7 +188,7 @@ package final class Outbox: Sendable {
     package func finishCheck(differing: SlotSet, evicted: [KeySlot], at wall: WallTime) -> SlotSet {
         state.withLock { state in
             // Overflowed slots that have been repaired are forgotten before they wait for another reason.
-            _ = state.missingSlots(includingHandOvers: false)
+            _ = state.missingSlots(includingHandoffs: false)
             let (due, comparedAt) = state.slots.finishCheck(differing: differing, evicted: evicted, at: wall)
             state.record.latestCheck = comparedAt
             if !differing.isEmpty || !due.isEmpty { _ = state.wake() }
@@ -217,16 +219,16 @@ package final class Outbox: Sendable {
     }
 
     /// A comparison for a handoff has begun; it does not sync the owner in the slots that are `unsynced` here.
-    package func noteHandOver(unsynced: SlotSet) { state.withLock { $0.noteHandOver(unsynced: unsynced) } }
+    package func noteHandoff(unsynced: SlotSet) { state.withLock { $0.noteHandoff(unsynced: unsynced) } }
 
-    /// The slots that wait for a ``RepairReason/laterHandOver`` are not compared before `end`.
-    package func postponeLaterHandOvers(until end: Instant) {
-        state.withLock { $0.laterHandOversAt = max($0.laterHandOversAt ?? end, end) }
+    /// The slots that wait for a ``RepairReason/laterHandoff`` are not compared before `end`.
+    package func postponeLaterHandoffs(until end: Instant) {
+        state.withLock { $0.laterHandoffsAt = max($0.laterHandoffsAt ?? end, end) }
     }
 
     /// Shortens a postponement that would last beyond `end`.
     package func limitPostponement(to end: Instant) {
-        state.withLock { $0.laterHandOversAt = $0.laterHandOversAt.map { min($0, end) } }
+        state.withLock { $0.laterHandoffsAt = $0.laterHandoffsAt.map { min($0, end) } }
     }
 
     package var missed: MissedChanges { state.withLock { $0.missed } }
@@ -246,20 +248,20 @@ package final class Outbox: Sendable {
     ///
     /// With a `range` only that page is finished, and the comparison of the slot goes on.
     package func finishComparison(
-        of slot: KeySlot, in range: ScanRange? = nil, isHandOver: Bool, lacking selection: SlotSelection,
+        of slot: KeySlot, in range: ScanRange? = nil, isHandoff: Bool, lacking selection: SlotSelection,
         mayReplace: Bool = true,
         hasVeto: Bool = false
     ) {
         let delivery = SlotDelivery(
-            slot: slot, selection: selection, isHandOver: isHandOver, mayReplace: mayReplace,
+            slot: slot, selection: selection, isHandoff: isHandoff, mayReplace: mayReplace,
             hasVeto: hasVeto, range: range)
         state.withLock { $0.finishComparison(with: delivery) }
     }
 
     /// There is nothing in these slots; a new owner will be told that it has all of them.
-    package func finishComparison(ofEmpty slots: SlotSet, isHandOver: Bool) {
+    package func finishComparison(ofEmpty slots: SlotSet, isHandoff: Bool) {
         guard !slots.isEmpty else { return }
-        state.withLock { $0.finishComparison(ofEmpty: slots, isHandOver: isHandOver) }
+        state.withLock { $0.finishComparison(ofEmpty: slots, isHandoff: isHandoff) }
     }
 
     /// The owner did not answer: the slots that are being compared wait again.
@@ -280,7 +282,7 @@ package final class Outbox: Sendable {
     package func writeBatch(
         _ batch: UInt64, from store: ShardedStore, byteLimit: Int, slotByteLimit: Int? = nil,
         deltas capabilities: Capabilities = [], allowsLabels: Bool = true, allowsDelay: Bool = false,
-        referencedSlots: SlotSet? = nil, into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
+        referencedSlots: SlotSet? = nil, into writer: inout WireWriter, synced: (SlotSet) -> SlotSet
     ) -> BatchContent? {
         var composer = BatchComposer(
             byteLimit: byteLimit, slotByteLimit: slotByteLimit ?? byteLimit, deltas: capabilities,
@@ -301,9 +303,9 @@ package final class Outbox: Sendable {
             let restCount = group.changes.count - composer.add(group, from: store)
             if restCount > 0 { state.withLock { $0.giveBack(keyCount: restCount) } }
         }
-        var synced = settled(composer.finishedSlots)
+        var synced = synced(composer.finishedSlots)
         if !synced.isEmpty { synced = synced.subtracting(state.withLock { $0.comparedUnsynced }) }
-        writer = composer.finish(settledSlots: synced)
+        writer = composer.finish(syncedSlots: synced)
         guard !composer.isEmpty else {
             state.withLock { $0.spareGroup = group }
             return nil
@@ -346,9 +348,9 @@ package final class Outbox: Sendable {
         state.withLock { $0.lostChange > stamp }
     }
 
-    /// The slots of which the owner has yet to confirm changes that overflowed, and with `includingHandOvers` their handoff.
-    package func missingSlots(includingHandOvers: Bool) -> SlotSet {
-        state.withLock { $0.missingSlots(includingHandOvers: includingHandOvers) }
+    /// The slots of which the owner has yet to confirm changes that overflowed, and with `includingHandoffs` their handoff.
+    package func missingSlots(includingHandoffs: Bool) -> SlotSet {
+        state.withLock { $0.missingSlots(includingHandoffs: includingHandoffs) }
     }
 
     /// A comparison has found that the owner lacks nothing of a slot.
@@ -482,10 +484,10 @@ package final class Outbox: Sendable {
     }
 
     /// Whether slots wait to be handed over, or entries of slots to be sent.
-    package var isHandingOver: Bool { state.withLock { $0.isHandingOver } }
+    package var isHandingOff: Bool { state.withLock { $0.isHandingOff } }
 
     /// Grows whenever a handoff to the owner gets on.
-    package var handOverProgress: UInt64 { state.withLock { $0.handOverProgress } }
+    package var handoffProgress: UInt64 { state.withLock { $0.handoffProgress } }
 
     /// Whether nothing waits but what the owner lacks of slots.
     package var holdsOnlySlots: Bool {

@@ -19,7 +19,7 @@ struct SlotDelivery: Hashable, Sendable {
     let slot: KeySlot
     let selection: SlotSelection
     /// Whether the owner holds all of the slot afterwards, and is to be told so.
-    let isHandOver: Bool
+    let isHandoff: Bool
     /// Whether the owner may hold older versions of these entries, which it would keep if they were evicted here first.
     var mayReplace = true
     /// Whether the owner is told this node's veto afterwards, as it is after a handoff.

@@ -3,7 +3,7 @@ package struct OutboxPosition: Hashable, Sendable {
     /// The number of the next changed key.
     let keys: UInt64
     /// The number of the message that carries the last invalidation.
-    let news: UInt64
+    let invalidations: UInt64
     /// How many changes had overflowed, and so have no number.
     let overflowCount: UInt64
 }

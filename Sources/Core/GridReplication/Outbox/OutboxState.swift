@@ -47,7 +47,7 @@ struct OutboxState: Sendable {
     private var firstExpiry = WallTime.maximum
     var slots = RepairQueue()
     /// Until when later handoffs wait, because the owner gets those slots from another member, or stands in for a member that restarts.
-    var laterHandOversAt: Instant?
+    var laterHandoffsAt: Instant?
     var missed = MissedChanges()
     /// What comparisons found that the owner lacks, or what it asked for.
     private var deliveries = Deliveries()
@@ -64,9 +64,9 @@ struct OutboxState: Sendable {
     /// When the owner last confirmed a batch.
     private(set) var confirmedAt = WallTime(milliseconds: 0)
     /// Grows whenever a handoff gets on: the owner turns out to have a slot, or confirms entries of one.
-    private(set) var handOverProgress: UInt64 = 0
+    private(set) var handoffProgress: UInt64 = 0
     /// What has changed of the keys that the member copied.
-    var news = NewsQueue()
+    var invalidations = InvalidationQueue()
     /// The slot that was sent in part.
     private var scan: OutboxItem? { didSet { isScanning = scan != nil } }
     /// Every write asks, and to compare the item would copy it.
@@ -112,9 +112,9 @@ struct OutboxState: Sendable {
             carriedByteCount * 100 / max(1, limits.carriedByteCount))
     }
 
-    var isHandingOver: Bool {
-        !slots[.handOver].isEmpty || slotCountToSend > 0
-            || laterHandOversAt != nil && !slots[.laterHandOver].isEmpty
+    var isHandingOff: Bool {
+        !slots[.handoff].isEmpty || slotCountToSend > 0
+            || laterHandoffsAt != nil && !slots[.laterHandoff].isEmpty
     }
 
     var holdsOnlySlots: Bool { keyCount == 0 && slotCountToSend > 0 }
@@ -218,20 +218,20 @@ struct OutboxState: Sendable {
         carriedEntries.isEmpty ? .max : carriedEntries.firstValue?.number ?? .max
     }
 
-    /// The slots of which the owner has yet to confirm changes that overflowed, and with `includingHandOvers` their handoff.
-    mutating func missingSlots(includingHandOvers: Bool) -> SlotSet {
-        guard includingHandOvers || !overflowed.isEmpty else { return SlotSet() }
-        var (unfinished, handOvers) = (slots.unfinished, slots.handOvers)
-        func note(_ slot: KeySlot, isHandOver: Bool) {
+    /// The slots of which the owner has yet to confirm changes that overflowed, and with `includingHandoffs` their handoff.
+    mutating func missingSlots(includingHandoffs: Bool) -> SlotSet {
+        guard includingHandoffs || !overflowed.isEmpty else { return SlotSet() }
+        var (unfinished, handoffs) = (slots.unfinished, slots.handoffs)
+        func note(_ slot: KeySlot, isHandoff: Bool) {
             unfinished.insert(slot)
-            if isHandOver { handOvers.insert(slot) }
+            if isHandoff { handoffs.insert(slot) }
         }
         deliveries.forEachSlot(note)
         for case .slot(let delivery, _, _)? in flights.flatMap(\.items) + [scan] {
-            note(delivery.slot, isHandOver: delivery.isHandOver)
+            note(delivery.slot, isHandoff: delivery.isHandoff)
         }
         overflowed = overflowed.intersection(unfinished)
-        return includingHandOvers ? overflowed.union(handOvers) : overflowed
+        return includingHandoffs ? overflowed.union(handoffs) : overflowed
     }
 
     /// How many entries that comparisons have named wait to be sent.
@@ -280,10 +280,10 @@ struct OutboxState: Sendable {
         return reason == .suspicion ? .queued : wake()
     }
 
-    mutating func cancelHandOvers(except owned: SlotSet) {
-        slots.removeHandOvers(except: owned)
-        deliveries.removeHandOvers(except: owned)
-        if case .slot(let delivery, _, _) = scan, delivery.isHandOver, !owned.contains(delivery.slot) {
+    mutating func cancelHandoffs(except owned: SlotSet) {
+        slots.removeHandoffs(except: owned)
+        deliveries.removeHandoffs(except: owned)
+        if case .slot(let delivery, _, _) = scan, delivery.isHandoff, !owned.contains(delivery.slot) {
             scan = nil
         }
     }
@@ -296,7 +296,7 @@ struct OutboxState: Sendable {
         if deliveries.entryCount + selection.count > limits.keyCount {
             slots.insert(slot, for: .repair)
         } else {
-            deliveries.append(SlotDelivery(slot: slot, selection: selection, isHandOver: false, range: range))
+            deliveries.append(SlotDelivery(slot: slot, selection: selection, isHandoff: false, range: range))
         }
         return wake()
     }
@@ -321,7 +321,7 @@ struct OutboxState: Sendable {
 
     mutating func rest(isComparing: Bool) -> Bool {
         isFlusherAwake =
-            waitingCount > 0 || !news.isEmpty
+            waitingCount > 0 || !invalidations.isEmpty
             || (!isComparing && (slots.waitingCount > 0 || slots.isCheckDue))
         return isFlusherAwake
     }
@@ -329,32 +329,32 @@ struct OutboxState: Sendable {
     // MARK: Comparing
 
     mutating func beginComparison(at now: Instant) -> (slots: SlotSet, reason: RepairReason)? {
-        let isPostponed = laterHandOversAt.map { now < $0 } ?? false
+        let isPostponed = laterHandoffsAt.map { now < $0 } ?? false
         return slots.take(
             isSending: isPostponed || slotCountToSend > 0 || flights.contains(where: \.hasSlots))
     }
 
-    mutating func noteHandOver(unsynced: SlotSet) {
+    mutating func noteHandoff(unsynced: SlotSet) {
         if slotCountToSend == 0, complete.isEmpty { comparedUnsynced = SlotSet() }
         comparedUnsynced.formUnion(unsynced)
     }
 
     mutating func finishComparison(with delivery: SlotDelivery) {
         if delivery.range == nil { slots.finish(delivery.slot) }
-        if delivery.isHandOver, slots.cancelled.contains(delivery.slot) { return }
-        if delivery.isHandOver, delivery.selection == .nothing { handOverProgress += 1 }
-        if delivery.selection != .nothing || delivery.hasVeto && !delivery.isHandOver {
+        if delivery.isHandoff, slots.cancelled.contains(delivery.slot) { return }
+        if delivery.isHandoff, delivery.selection == .nothing { handoffProgress += 1 }
+        if delivery.selection != .nothing || delivery.hasVeto && !delivery.isHandoff {
             deliveries.append(delivery)
-        } else if delivery.isHandOver, delivery.range == nil, !slots[.handOver].contains(delivery.slot) {
+        } else if delivery.isHandoff, delivery.range == nil, !slots[.handoff].contains(delivery.slot) {
             // A slot that waits again may have lost the batch of an earlier page.
             complete.insert(delivery.slot)
         }
     }
 
-    mutating func finishComparison(ofEmpty slots: SlotSet, isHandOver: Bool) {
+    mutating func finishComparison(ofEmpty slots: SlotSet, isHandoff: Bool) {
         self.slots.finish(slots)
         if !refused.isEmpty { refused = refused.subtracting(slots) }
-        if isHandOver { complete.formUnion(slots) }
+        if isHandoff { complete.formUnion(slots) }
     }
 
     /// What the owner has, as far as is known at `now`.
@@ -458,25 +458,25 @@ struct OutboxState: Sendable {
     // MARK: Draining
 
     var endPosition: OutboxPosition {
-        OutboxPosition(keys: mark, news: news.endNumber, overflowCount: overflowCount)
+        OutboxPosition(keys: mark, invalidations: invalidations.endNumber, overflowCount: overflowCount)
     }
 
     mutating func isAcknowledged(upTo position: OutboxPosition, at now: Instant) -> Bool {
-        if repairedOverflowCount < overflowCount, missingSlots(includingHandOvers: false).isEmpty {
+        if repairedOverflowCount < overflowCount, missingSlots(includingHandoffs: false).isEmpty {
             repairedOverflowCount = overflowCount
         }
         return keyFrontier.map { position.keys <= $0 } == true
             && position.overflowCount <= repairedOverflowCount
-            && news.isAcknowledged(upTo: position.news, at: now)
+            && invalidations.isAcknowledged(upTo: position.invalidations, at: now)
     }
 
     mutating func expedite(upTo position: OutboxPosition, at now: Instant) -> Outbox.Admission? {
         noteWaiter()
         guard !isAcknowledged(upTo: position, at: now) else { return nil }
-        let hasNews =
-            !news.isAcknowledged(upTo: position.news, at: now)
-            && news.requestAcknowledgement(upTo: position.news)
-        guard hasNews || min(log.firstNumber ?? .max, firstCarriedNumber) < position.keys else {
+        let hasInvalidations =
+            !invalidations.isAcknowledged(upTo: position.invalidations, at: now)
+            && invalidations.requestAcknowledgement(upTo: position.invalidations)
+        guard hasInvalidations || min(log.firstNumber ?? .max, firstCarriedNumber) < position.keys else {
             return .queued
         }
         isFlusherAwake = true
@@ -513,7 +513,7 @@ struct OutboxState: Sendable {
             case .carried(_, _, let form, _): stamps.append(form.metadata.version.timestamp)
             case .slot(let delivery, _, _):
                 sent.append(delivery.slot)
-                if delivery.isHandOver || overflowed.contains(delivery.slot) { stamps.append(now) }
+                if delivery.isHandoff || overflowed.contains(delivery.slot) { stamps.append(now) }
             case .complete, .gaps: break
             }
         }
@@ -526,7 +526,7 @@ struct OutboxState: Sendable {
         let flight = flights.remove(at: index)
         releaseKeys()
         confirmedAt = wall
-        for case .slot(let delivery, _, _) in flight.items where delivery.isHandOver { handOverProgress += 1 }
+        for case .slot(let delivery, _, _) in flight.items where delivery.isHandoff { handoffProgress += 1 }
         if let oldest = flight.oldestChange { lag.add(wall.elapsed(since: oldest.wall)) }
     }
 
@@ -575,14 +575,14 @@ struct OutboxState: Sendable {
             carry(key, in: slot, form, isRepetition: isRepetition)
         case .slot(let delivery, _, _):
             if case .slot(delivery, _, _) = scan { scan = nil }
-            if delivery.isHandOver { complete.remove(delivery.slot) }
+            if delivery.isHandoff { complete.remove(delivery.slot) }
             // What the owner has received of it does not differ any more.
-            slots.insert(delivery.slot, for: delivery.isHandOver ? .handOver : .repair)
+            slots.insert(delivery.slot, for: delivery.isHandoff ? .handoff : .repair)
             _ = wake()
         case .gaps(let gaps):
             slots.insert(gaps, for: .gap)
         case .complete(let finished):
-            _ = enqueue(finished, for: .handOver)
+            _ = enqueue(finished, for: .handoff)
         }
     }
 }

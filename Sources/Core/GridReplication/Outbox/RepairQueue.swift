@@ -4,9 +4,9 @@ import GridIdentity
 /// Why a slot is to be compared with the copy of another owner; the earlier reason is taken up first.
 package enum RepairReason: Int, CaseIterable, Hashable, Sendable {
     /// The owner needs all of the slot: it has become one.
-    case handOver
+    case handoff
     /// The same, but another member hands it over: this one looks for more once it has sent its own share.
-    case laterHandOver
+    case laterHandoff
     /// The owner lacks something, or probably does.
     case repair
     /// The owner probably lacks nothing, and that has to be known.
@@ -45,7 +45,7 @@ struct RepairQueue: Sendable {
 
     /// How many wait for no check.
     var waitingCount: Int {
-        self[.handOver].count + self[.laterHandOver].count + self[.repair].count + self[.doubt].count
+        self[.handoff].count + self[.laterHandoff].count + self[.repair].count + self[.doubt].count
     }
 
     var count: Int { waitingCount + current.slots.count }
@@ -60,12 +60,12 @@ struct RepairQueue: Sendable {
     var hasSuspicions: Bool { !self[.suspicion].isEmpty || !checkedSuspicions.isEmpty }
 
     /// The slots whose entries the owner is yet to be sent, as far as they differ.
-    var undelivered: SlotSet { self[.handOver].union(self[.laterHandOver]).union(self[.repair]) }
+    var undelivered: SlotSet { self[.handoff].union(self[.laterHandoff]).union(self[.repair]) }
 
     /// The slots that wait to be compared for a handoff, or are being compared for one.
-    var handOvers: SlotSet {
-        let waiting = self[.handOver].union(self[.laterHandOver])
-        return current.reason == .handOver ? waiting.union(current.slots) : waiting
+    var handoffs: SlotSet {
+        let waiting = self[.handoff].union(self[.laterHandoff])
+        return current.reason == .handoff ? waiting.union(current.slots) : waiting
     }
 
     /// The same for a handoff or a repair.
@@ -75,11 +75,11 @@ struct RepairQueue: Sendable {
 
     mutating func insert(_ slots: SlotSet, for reason: RepairReason) { self[reason].formUnion(slots) }
 
-    mutating func removeHandOvers(except kept: SlotSet) {
-        for reason in [RepairReason.handOver, .laterHandOver] where !self[reason].isEmpty {
+    mutating func removeHandoffs(except kept: SlotSet) {
+        for reason in [RepairReason.handoff, .laterHandoff] where !self[reason].isEmpty {
             self[reason] = self[reason].intersection(kept)
         }
-        if current.reason == .handOver { cancelled.formUnion(current.slots.subtracting(kept)) }
+        if current.reason == .handoff { cancelled.formUnion(current.slots.subtracting(kept)) }
     }
 
     mutating func takeGaps() -> SlotSet { exchange(&self[.gap], with: SlotSet()) }
@@ -129,15 +129,15 @@ struct RepairQueue: Sendable {
     /// - Precondition: none are being compared.
     mutating func take(isSending: Bool) -> (slots: SlotSet, reason: RepairReason)? {
         precondition(current.slots.isEmpty, "an outbox compares the slots of two batches at once")
-        if self[.handOver].isEmpty, !isSending {
-            self[.handOver] = exchange(&self[.laterHandOver], with: SlotSet())
+        if self[.handoff].isEmpty, !isSending {
+            self[.handoff] = exchange(&self[.laterHandoff], with: SlotSet())
         }
-        guard let reason = [.handOver, .repair, .doubt].first(where: { !self[$0].isEmpty }) else {
+        guard let reason = [.handoff, .repair, .doubt].first(where: { !self[$0].isEmpty }) else {
             return nil
         }
         (current, cancelled) = ((exchange(&self[reason], with: SlotSet()), reason), SlotSet())
         // A handoff asks the same questions, and sends at least as much.
-        for covered in reason == .handOver ? [RepairReason.laterHandOver, .doubt] : [] {
+        for covered in reason == .handoff ? [RepairReason.laterHandoff, .doubt] : [] {
             self[covered] = self[covered].subtracting(current.slots)
         }
         return current
@@ -163,8 +163,8 @@ struct Deliveries: Sendable {
     var count: Int { waiting.count - first }
 
     /// Copies no delivery, since thousands wait during a handoff.
-    func forEachSlot(_ body: (KeySlot, _ isHandOver: Bool) -> Void) {
-        for index in first..<waiting.count { body(waiting[index].slot, waiting[index].isHandOver) }
+    func forEachSlot(_ body: (KeySlot, _ isHandoff: Bool) -> Void) {
+        for index in first..<waiting.count { body(waiting[index].slot, waiting[index].isHandoff) }
     }
 
     mutating func append(_ delivery: SlotDelivery) {
@@ -172,8 +172,8 @@ struct Deliveries: Sendable {
         entryCount += delivery.selection.count
     }
 
-    mutating func removeHandOvers(except kept: SlotSet) {
-        let rest = waiting[first...].filter { !$0.isHandOver || kept.contains($0.slot) }
+    mutating func removeHandoffs(except kept: SlotSet) {
+        let rest = waiting[first...].filter { !$0.isHandoff || kept.contains($0.slot) }
         self = Deliveries()
         for delivery in rest { append(delivery) }
     }

@@ -92,15 +92,15 @@ package struct MemberHealth: Hashable, Sendable {
 
     package static let maximumHotKeyCount = 64
 
-    package var custody: Custody
+    package var syncStatus: SyncStatus
     package var hotKeys: [HotKey] = []
     /// `nil` for an embedded member that serves no operators.
     package var program: Program?
 
-    package init(custody: Custody) { self.custody = custody }
+    package init(syncStatus: SyncStatus) { self.syncStatus = syncStatus }
 
     init(from reader: inout WireReader) throws(WireError) {
-        custody = try Custody(from: &reader)
+        syncStatus = try SyncStatus(from: &reader)
         for _ in 0..<(try reader.readCount(of: "hot keys", maximum: Self.maximumHotKeyCount)) {
             hotKeys.append(try HotKey(from: &reader))
         }
@@ -108,7 +108,7 @@ package struct MemberHealth: Hashable, Sendable {
     }
 
     func write(to writer: inout WireWriter) {
-        custody.write(to: &writer)
+        syncStatus.write(to: &writer)
         writer.writeCount(hotKeys.count)
         for key in hotKeys {
             writer.write(key.hash)

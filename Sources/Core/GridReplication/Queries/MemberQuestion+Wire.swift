@@ -9,7 +9,7 @@ private enum Tag {
     static let count: UInt8 = 1
     static let draw: UInt8 = 2
     static let clientAddress: UInt8 = 3
-    static let custody: UInt8 = 4
+    static let syncStatus: UInt8 = 4
     static let snapshots: UInt8 = 5
     static let keyEvents: UInt8 = 6
     /// As a question it follows ``count``, where an older member skips it, so it needs no capability.
@@ -27,7 +27,7 @@ private enum Flag {
     static let goesOn: UInt8 = 2
 
     // Of what a member says of its slots.
-    static let wasSettled: UInt8 = 1
+    static let wasSynced: UInt8 = 1
     static let isLeaving: UInt8 = 2
     static let expectsChange: UInt8 = 4
     static let lacksCopies: UInt8 = 8
@@ -55,14 +55,14 @@ extension KeyPage {
     }
 }
 
-extension Custody {
+extension SyncStatus {
     init(from reader: inout WireReader) throws(WireError) {
         let flags = try reader.readUInt8()
         self.init(
             placement: try reader.readUInt64(),
             ownedSlotCount: try reader.readCount(of: "owned slots", maximum: KeySlot.count),
             settledSlotCount: try reader.readCount(of: "settled slots", maximum: KeySlot.count),
-            wasSettled: flags & Flag.wasSettled != 0, isLeaving: flags & Flag.isLeaving != 0,
+            wasSynced: flags & Flag.wasSynced != 0, isLeaving: flags & Flag.isLeaving != 0,
             expectsChange: flags & Flag.expectsChange != 0)
         (lacksCopies, lacksRoom) = (flags & Flag.lacksCopies != 0, flags & Flag.lacksRoom != 0)
         hasOverflow = flags & Flag.hasOverflow != 0
@@ -76,7 +76,7 @@ extension Custody {
     }
 
     private var flags: UInt8 {
-        (wasSettled ? Flag.wasSettled : 0) | (isLeaving ? Flag.isLeaving : 0)
+        (wasSynced ? Flag.wasSynced : 0) | (isLeaving ? Flag.isLeaving : 0)
             | (expectsChange ? Flag.expectsChange : 0) | (lacksCopies ? Flag.lacksCopies : 0)
             | (lacksRoom ? Flag.lacksRoom : 0) | (hasOverflow ? Flag.hasOverflow : 0)
     }
@@ -103,8 +103,8 @@ extension WireWriter {
         case .snapshots(let bytes):
             write(Tag.snapshots)
             writeCountedBytes(bytes.span)
-        case .custody:
-            write(Tag.custody)
+        case .syncStatus:
+            write(Tag.syncStatus)
         case .clientReport(let report):
             write(Tag.clientReport)
             write(report)
@@ -146,9 +146,9 @@ extension WireWriter {
             load.write(to: &self)
         case .adopted:
             write(Tag.keyEvents)
-        case .owns(let custody):
-            write(Tag.custody)
-            custody.write(to: &self)
+        case .owns(let syncStatus):
+            write(Tag.syncStatus)
+            syncStatus.write(to: &self)
         }
     }
 }
@@ -176,7 +176,7 @@ extension WireReader {
             return .load
         case Tag.draw: return .draw(try readUInt64())
         case Tag.clientAddress: return .clientAddress
-        case Tag.custody: return .custody
+        case Tag.syncStatus: return .syncStatus
         case Tag.clientReport: return .clientReport(try ClientReport.read(from: &self))
         case Tag.keyEvents: return .keyEvents(try readStampedSetting())
         case Tag.snapshots:
@@ -201,7 +201,7 @@ extension WireReader {
             return .serves(try readNodeAddress())
         case Tag.keyEvents: return .adopted
         case Tag.load: return .load(try MemberLoad(from: &self))
-        case Tag.custody: return .owns(try Custody(from: &self))
+        case Tag.syncStatus: return .owns(try SyncStatus(from: &self))
         case Tag.snapshots:
             return .snapshots(
                 [UInt8](

@@ -11,7 +11,7 @@ package enum MemberQuestion: Hashable, Sendable {
     /// Where it serves clients of the Redis protocol.
     case clientAddress
     /// How far it has come with the slots that it owns.
-    case custody
+    case syncStatus
     case snapshots([UInt8])
     /// It is to adopt this selection of keyspace notifications.
     case keyEvents(StampedSetting)
@@ -56,7 +56,7 @@ package enum MemberAnswer: Hashable, Sendable {
     case drawn([UInt8]?)
     /// `nil` when it serves none.
     case serves(NodeAddress?)
-    case owns(Custody)
+    case owns(SyncStatus)
     case adopted
     case load(MemberLoad)
     case snapshots([UInt8])

@@ -52,7 +52,7 @@ package struct ReadOperation: Sendable {
     private var answered: [UInt16] = []
     private var newest: StoredForm?
     private var versions: [(node: UInt16, version: Version?)] = []
-    private var isSettled = false
+    private var isSynced = false
     /// Whether the read is slow, and has yet to ask ahead.
     private var isHurried = false
     /// Who was asked before its turn, and what it has answered.
@@ -170,9 +170,9 @@ package struct ReadOperation: Sendable {
         case .held(let form):
             versions.append((node, form.metadata.version))
             if newest.map({ $0.metadata.version < form.metadata.version }) ?? true { newest = form }
-        case .nothing(let isSettled):
+        case .nothing(let isSynced):
             versions.append((node, nil))
-            if isSettled { self.isSettled = true }
+            if isSynced { self.isSynced = true }
         }
     }
 
@@ -189,7 +189,7 @@ package struct ReadOperation: Sendable {
             case .wait: break
             }
         }
-        if isHurried, answered.count >= required, !isSettled, leftover == nil {
+        if isHurried, answered.count >= required, !isSynced, leftover == nil {
             isHurried = false
             ahead = (unasked + others).prefix(Self.aheadCount).map { ($0, nil) }
             asked += ahead.map(\.node)
@@ -204,7 +204,7 @@ package struct ReadOperation: Sendable {
                 return .finished(.newest(newest, stale: staleNodes(below: newest.metadata.version)))
             }
             if floor != nil, let step = askRemainingOwners() { return step }
-            if isSettled { return .finished(outcomeWithoutEntry) }
+            if isSynced { return .finished(outcomeWithoutEntry) }
             return askNextHolder()
         }
         let missing = required - answered.count - waitingFor.count

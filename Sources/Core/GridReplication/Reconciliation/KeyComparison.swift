@@ -17,7 +17,7 @@ package struct KeyComparison: Sendable {
     }
 
     package let slot: KeySlot
-    package let isHandOver: Bool
+    package let isHandoff: Bool
     /// How many keys both have listed.
     package private(set) var keyCount = 0
     /// Whether the other owner was to be sent anything.
@@ -31,13 +31,13 @@ package struct KeyComparison: Sendable {
     private let latestStamp: UInt64
     private var stage = Stage.offering(from: .start, nil)
 
-    /// Begins at the first page; `isHandOver` and `lostAt` are as for a ``SlotComparison``.
+    /// Begins at the first page; `isHandoff` and `lostAt` are as for a ``SlotComparison``.
     ///
     /// Versions after `latest` are left to replication. Otherwise a slot under load would never be found equal.
-    package init(of slot: KeySlot, isHandOver: Bool, lostAt: HybridTimestamp, upTo latest: HybridTimestamp?) {
+    package init(of slot: KeySlot, isHandoff: Bool, lostAt: HybridTimestamp, upTo latest: HybridTimestamp?) {
         self.slot = slot
-        self.isHandOver = isHandOver
-        greatestEvictedStamp = isHandOver ? lostAt.packed : .max
+        self.isHandoff = isHandoff
+        greatestEvictedStamp = isHandoff ? lostAt.packed : .max
         latestStamp = latest?.packed ?? .max
     }
 
@@ -89,7 +89,7 @@ package struct KeyComparison: Sendable {
         hasRequested = hasRequested || difference.toRequest != .nothing
         hasWithheld = hasWithheld || difference.withheld != .nothing
         return ReplicaComparison.Outcome(
-            slot: slot, isHandOver: isHandOver, difference: difference, range: range)
+            slot: slot, isHandoff: isHandoff, difference: difference, range: range)
     }
 
     /// Finds what the holder of `held` wants of a page, and what it lacks and may have evicted.

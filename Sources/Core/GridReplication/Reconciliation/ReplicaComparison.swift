@@ -10,7 +10,7 @@ package struct ReplicaComparison: Sendable {
     /// What has been found out about a slot, or about one page of it.
     package struct Outcome: Hashable, Sendable {
         package let slot: KeySlot
-        package let isHandOver: Bool
+        package let isHandoff: Bool
         package var difference: SlotDifference
         /// The page: in this node's store for what is to be sent or withheld, and in the other owner's for the rest.
         package var range: ScanRange?
@@ -26,7 +26,7 @@ package struct ReplicaComparison: Sendable {
     private var preferred: [KeySlot] = []
     /// The digests of this node's copies, when it is not known which of the slots differ.
     private var digests: SlotDigests?
-    private var isHandOver = false
+    private var isHandoff = false
     private var lostAt = HybridTimestamp.zero
     /// The slots that differ, without it being known how.
     private var decoding: [SlotComparison] = []
@@ -43,19 +43,19 @@ package struct ReplicaComparison: Sendable {
 
     /// Takes up slots of which it is not known whether they differ; `digests` cover all versions.
     ///
-    /// `isHandOver` tells whether the other has just become an owner, and `lostAt` up to when it was one before. The `hottest` slots are needed most: those among `slots`
+    /// `isHandoff` tells whether the other has just become an owner, and `lostAt` up to when it was one before. The `hottest` slots are needed most: those among `slots`
     /// come first, in this order.
     ///
     /// - Precondition: nothing is being compared.
     package mutating func begin(
-        comparing slots: SlotSet, digests: SlotDigests, isHandOver: Bool, lostAt: HybridTimestamp = .zero,
+        comparing slots: SlotSet, digests: SlotDigests, isHandoff: Bool, lostAt: HybridTimestamp = .zero,
         hottest: [KeySlot] = []
     ) {
         precondition(isEmpty, "two comparisons at once")
         waiting = slots
         preferred = hottest.reversed()
         self.digests = digests
-        self.isHandOver = isHandOver
+        self.isHandoff = isHandoff
         self.lostAt = lostAt
     }
 
@@ -89,7 +89,7 @@ package struct ReplicaComparison: Sendable {
             latest = slot
             if let digests {
                 asked.append(
-                    SlotComparison(of: slot, digest: digests[slot], isHandOver: isHandOver, lostAt: lostAt))
+                    SlotComparison(of: slot, digest: digests[slot], isHandoff: isHandoff, lostAt: lostAt))
             } else {
                 decoding.append(SlotComparison(repairing: slot))
             }
@@ -120,7 +120,7 @@ package struct ReplicaComparison: Sendable {
             var comparison = comparison
             let slot = comparison.slot
             comparison.sendsOlder = sendsOlder(slot)
-            if comparison.isHandOver { comparison.leastOwnCount = leastOwnCount(slot) }
+            if comparison.isHandoff { comparison.leastOwnCount = leastOwnCount(slot) }
             let difference =
                 answers.count == answered.count
                 ? comparison.receive(
@@ -132,7 +132,7 @@ package struct ReplicaComparison: Sendable {
                 continue
             }
             learn(from: comparison)
-            outcomes.append(Outcome(slot: slot, isHandOver: comparison.isHandOver, difference: difference))
+            outcomes.append(Outcome(slot: slot, isHandoff: comparison.isHandoff, difference: difference))
         }
         decoding = unfinished + decoding
         return outcomes

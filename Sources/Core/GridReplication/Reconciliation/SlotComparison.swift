@@ -53,7 +53,7 @@ package struct SlotComparison: Sendable {
 
     package let slot: KeySlot
     /// Whether the other one has become an owner and is to get all of the slot.
-    package let isHandOver: Bool
+    package let isHandoff: Bool
     /// The other one is sent the keys above this packed stamp that it lacks, whatever it has evicted.
     private let greatestEvictedStamp: UInt64
     /// Whether versions are sent of which the other one holds a newer one, because collections merge with what is older.
@@ -68,17 +68,17 @@ package struct SlotComparison: Sendable {
     /// Begins with the digest of the own copy.
     ///
     /// `lostAt`: up to when the other one was an owner before, if the slot is handed over to it.
-    package init(of slot: KeySlot, digest: UInt64, isHandOver: Bool, lostAt: HybridTimestamp = .zero) {
+    package init(of slot: KeySlot, digest: UInt64, isHandoff: Bool, lostAt: HybridTimestamp = .zero) {
         self.slot = slot
-        self.isHandOver = isHandOver
-        greatestEvictedStamp = isHandOver ? lostAt.packed : .max
+        self.isHandoff = isHandoff
+        greatestEvictedStamp = isHandoff ? lostAt.packed : .max
         stage = .asking(digest: digest)
     }
 
     /// Begins with the symbols of a slot that is known to differ.
     package init(repairing slot: KeySlot) {
         self.slot = slot
-        isHandOver = false
+        isHandoff = false
         greatestEvictedStamp = .max
         stage = .decoding(SymbolDecoder(), nil)
     }
@@ -123,7 +123,7 @@ package struct SlotComparison: Sendable {
         case .versions(let versions, let stamp):
             // Only a listing tells which of them an eviction here makes doubtful.
             let areFew = ownEvictedStamp == 0 && versions.count * Self.listingRatio <= leastOwnCount
-            if versions.isEmpty || areFew, isHandOver, min(stamp, greatestEvictedStamp) == 0 {
+            if versions.isEmpty || areFew, isHandoff, min(stamp, greatestEvictedStamp) == 0 {
                 return SlotDifference(toSend: .everything)
             }
             guard let own = own ?? ownVersions() else { return .unknown }
@@ -162,14 +162,14 @@ package struct SlotComparison: Sendable {
         _ mine: [KeyVersion], _ theirs: [KeyVersion], evictedStamp: UInt64, ownEvictedStamp: UInt64
     ) -> SlotDifference {
         let floor = min(evictedStamp, greatestEvictedStamp)
-        let (news, held) = (
-            Self.news(in: mine, to: theirs, floor: floor, withOlder: sendsOlder),
+        let (newer, held) = (
+            Self.newer(in: mine, to: theirs, floor: floor, withOlder: sendsOlder),
             theirs.map(\.keyHash).sorted()
         )
         var difference = SlotDifference(
-            toSend: SlotSelection(news),
-            toRequest: SlotSelection(Self.news(in: theirs, to: mine, floor: ownEvictedStamp)))
-        difference.mayReplace = news.contains { held.containsInOrder($0.keyHash) }
+            toSend: SlotSelection(newer),
+            toRequest: SlotSelection(Self.newer(in: theirs, to: mine, floor: ownEvictedStamp)))
+        difference.mayReplace = newer.contains { held.containsInOrder($0.keyHash) }
         difference.doubtful = Self.unwanted(
             in: theirs, by: mine.map(\.keyHash).sorted(), floor: ownEvictedStamp)
         difference.withheld = Self.unwanted(in: mine, by: held, floor: floor)
@@ -185,7 +185,7 @@ package struct SlotComparison: Sendable {
     }
 
     /// The versions that the holder of `known` wants: newer ones of the same keys, and other keys above `floor`.
-    private static func news(
+    private static func newer(
         in versions: [KeyVersion], to known: [KeyVersion], floor: UInt64, withOlder: Bool = false
     ) -> [KeyVersion] {
         let byKey = known.sorted { ($0.keyHash, $0) < ($1.keyHash, $1) }

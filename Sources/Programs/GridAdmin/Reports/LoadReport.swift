@@ -64,7 +64,9 @@ struct LoadReport {
             .init("zone", .text(row.zone)), .init("status", .text(status)),
         ]
         guard let load = row.load else { return .map(head) }
-        let room = load.health.map { [DocumentValue.Field("can_take_over", .boolean(!$0.custody.lacksRoom))] }
+        let room = load.health.map {
+            [DocumentValue.Field("can_take_over", .boolean(!$0.syncStatus.lacksRoom))]
+        }
         let program = load.health?.program.map { fields(of: $0, answeredAt: row.answeredAt) }
         return .map(head + Self.sums(of: [load]) + (room ?? []) + (program ?? []))
     }

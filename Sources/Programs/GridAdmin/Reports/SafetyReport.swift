@@ -13,7 +13,7 @@ struct SafetyReport {
     let nodeName: String
     let members: [GridCache.Member]
     /// What each owner says; `nil` when one of them does not answer.
-    let custodies: [MemberCustody]?
+    let syncStatuses: [MemberSyncStatus]?
     /// How many copies each key is to have.
     let replicaCount: Int
     /// Who left lately, as in a rolling upgrade, and probably comes back.
@@ -60,41 +60,41 @@ struct SafetyReport {
         guard !others.isEmpty else { return ["this is the only member: its entries would be lost"] }
         let suspected = others.filter { $0.state == .suspected }
             .map { "'\($0.name)' is suspected of having failed" }
-        guard let custodies else {
+        guard let syncStatuses else {
             return suspected.isEmpty ? ["not all members replied; try again shortly"] : suspected
         }
-        let placements = Set(custodies.map(\.custody.placement))
+        let placements = Set(syncStatuses.map(\.syncStatus.placement))
         let disagreement =
-            placements.count > 1 || custodies.contains(where: \.custody.expectsChange)
+            placements.count > 1 || syncStatuses.contains(where: \.syncStatus.expectsChange)
             ? ["the members do not agree on the placement yet; try again shortly"] : []
-        return shortage + suspected + custodies.compactMap(obstacle) + disagreement
+        return shortage + suspected + syncStatuses.compactMap(obstacle) + disagreement
     }
 
-    private func obstacle(in member: MemberCustody) -> String? {
-        let custody = member.custody
-        if custody.isLeaving { return "'\(member.node.name)' is leaving" }
-        if custody.hasOverflow {
+    private func obstacle(in member: MemberSyncStatus) -> String? {
+        let syncStatus = member.syncStatus
+        if syncStatus.isLeaving { return "'\(member.node.name)' is leaving" }
+        if syncStatus.hasOverflow {
             return "'\(member.node.name)' has writes that another owner has missed; try again shortly"
         }
         // What the node itself lacks, the others have.
         guard member.node.name != nodeName else { return nil }
-        if custody.lacksCopies {
+        if syncStatus.lacksCopies {
             return "'\(member.node.name)' has refused replicas because it is out of memory"
         }
-        if custody.lacksRoom {
+        if syncStatus.lacksRoom {
             return "'\(member.node.name)' may not evict, and has no memory for its share of this node's keys"
         }
-        guard custody.settledSlotCount < custody.ownedSlotCount else { return nil }
+        guard syncStatus.settledSlotCount < syncStatus.ownedSlotCount else { return nil }
         return
-            "'\(member.node.name)' has synced \(custody.settledSlotCount) of its "
-            + "\(custody.ownedSlotCount) slots"
+            "'\(member.node.name)' has synced \(syncStatus.settledSlotCount) of its "
+            + "\(syncStatus.ownedSlotCount) slots"
     }
 }
 
 extension SafetyReport {
     init(of cache: GridCache, latestLeavers: Set<String> = []) async {
         self.init(
-            nodeName: cache.memberName, members: cache.members, custodies: await cache.custodies,
+            nodeName: cache.memberName, members: cache.members, syncStatuses: await cache.syncStatuses,
             replicaCount: Int(cache.host.identity.settings.replicaCount), latestLeavers: latestLeavers)
     }
 }

@@ -10,8 +10,8 @@ struct SyncReport {
         .map([
             .init("is_complete", .boolean(obstacles.isEmpty)),
             .init("is_new", .boolean(isNew)),
-            .init("owned_slots", .number(custodies.reduce(0) { $0 + $1.ownedSlotCount })),
-            .init("synced_slots", .number(custodies.reduce(0) { $0 + $1.settledSlotCount })),
+            .init("owned_slots", .number(syncStatuses.reduce(0) { $0 + $1.ownedSlotCount })),
+            .init("synced_slots", .number(syncStatuses.reduce(0) { $0 + $1.settledSlotCount })),
             .init("obstacles", .list(obstacles.map(DocumentValue.text))),
         ])
     }
@@ -22,24 +22,25 @@ struct SyncReport {
         let own = (rows.filter { $0.answer == nil } + rows.filter { $0.answer != nil }).compactMap(
             Self.obstacle)
         let isPlaced =
-            Set(custodies.map(\.placement)).count == 1 && !custodies.contains(where: \.expectsChange)
+            Set(syncStatuses.map(\.placement)).count == 1 && !syncStatuses.contains(where: \.expectsChange)
         return own.isEmpty && !isPlaced ? ["the members do not agree on the placement yet"] : own
     }
 
     /// Members that start together wait for a handoff that nobody has to make.
-    private var isNew: Bool { custodies.count == rows.count && !custodies.contains(where: \.wasSettled) }
+    private var isNew: Bool { syncStatuses.count == rows.count && !syncStatuses.contains(where: \.wasSynced) }
 
-    private var custodies: [Custody] { rows.compactMap { $0.load?.health?.custody } }
+    private var syncStatuses: [SyncStatus] { rows.compactMap { $0.load?.health?.syncStatus } }
 
     private static func obstacle(in row: LoadReport.Row) -> String? {
         let name = row.node.name.quotedForMessage
-        guard let custody = row.load?.health?.custody else {
+        guard let syncStatus = row.load?.health?.syncStatus else {
             return row.answer == nil ? "\(name) does not reply" : "\(name) is too old to tell"
         }
-        if custody.settledSlotCount < custody.ownedSlotCount {
-            return "\(name) has synced \(custody.settledSlotCount) of its \(custody.ownedSlotCount) slots"
+        if syncStatus.settledSlotCount < syncStatus.ownedSlotCount {
+            return
+                "\(name) has synced \(syncStatus.settledSlotCount) of its \(syncStatus.ownedSlotCount) slots"
         }
-        if custody.lacksCopies { return "\(name) has refused replicas because it is out of memory" }
-        return custody.hasOverflow ? "\(name) has writes that another owner has missed" : nil
+        if syncStatus.lacksCopies { return "\(name) has refused replicas because it is out of memory" }
+        return syncStatus.hasOverflow ? "\(name) has writes that another owner has missed" : nil
     }
 }

@@ -38,7 +38,7 @@ final class ReadinessProbe: Sendable {
         }
         // The members that it has found so far cannot speak for those in another zone.
         guard !cache.host.overview.isFindingMembers else { return obstacle }
-        note(await cache.custodies)
+        note(await cache.syncStatuses)
         return self.obstacle(cache.statistics)
     }
 
@@ -46,8 +46,8 @@ final class ReadinessProbe: Sendable {
     ///
     /// Members that start together wait for what others might hand over to them; when none of them has ever had anything, there
     /// is nothing to wait for.
-    func note(_ custodies: [MemberCustody]?) {
-        guard let custodies, !custodies.contains(where: \.custody.wasSettled) else { return }
+    func note(_ syncStatuses: [MemberSyncStatus]?) {
+        guard let syncStatuses, !syncStatuses.contains(where: \.syncStatus.wasSynced) else { return }
         wasSynchronised.store(true, ordering: .relaxed)
     }
 

@@ -134,7 +134,7 @@ struct ListCommands {
             let toEnd = namesSides ? try Popping.isEnd(request, at: 4, of: .list) : false
             let move = ListMove(
                 source: request.bytes(at: 1), target: request.bytes(at: 2), fromEnd: fromEnd, toEnd: toEnd)
-            guard blocks else { return .rehearse(move.rehearsal(orElse: nil)) }
+            guard blocks else { return .runOptimistically(move.optimisticTransaction(orElse: nil)) }
             return move.attempt(
                 until: try Blocking.end(request, at: request.count - 1, after: client.now), isFirst: true)
         }

@@ -24,13 +24,14 @@ struct ListMove: Sendable {
             guard isFirst || !isWrongKind, try answers[0].collection.hadElements else {
                 return .block(blocking)
             }
-            return .rehearse(rehearsal(orElse: blocking))
+            return .runOptimistically(optimisticTransaction(orElse: blocking))
         }
     }
 
     /// Without an element the reply is null, unless the command is `blocking`.
-    func rehearsal(orElse blocking: Blocking?) -> Rehearsal {
-        var rehearsal = Rehearsal(of: [source, target]) { workspace, client throws(CommandError) in
+    func optimisticTransaction(orElse blocking: Blocking?) -> OptimisticTransaction {
+        var optimisticTransaction = OptimisticTransaction(of: [source, target]) {
+            workspace, client throws(CommandError) in
             let look = CollectionOperation(.range, of: .list, fromEnd ? .reversed : [])
             let found = try workspace.require(client.operate(look, on: source))
             guard let element = try found.collection.copiedItems.first else {
@@ -42,7 +43,7 @@ struct ListMove: Sendable {
             _ = try workspace.operate(.pop(1, of: .list, fromEnd: fromEnd), on: source, for: client)
             client.reply.writeBulk(element)
         }
-        rehearsal.withoutReply = blocking
-        return rehearsal
+        optimisticTransaction.withoutReply = blocking
+        return optimisticTransaction
     }
 }

@@ -4,7 +4,7 @@ import GridStore
 
 /// The union, intersection or difference of sets or sorted sets, which the node that was asked makes of their members.
 ///
-/// For a reply the keys are read side by side, like those of `MGET`. A result that is stored is made in a ``Rehearsal``.
+/// For a reply the keys are read side by side, like those of `MGET`. A result that is stored is made in a ``OptimisticTransaction``.
 struct SetAlgebra: Sendable {
     enum Rule: Sendable {
         case union, intersection, difference
@@ -78,8 +78,8 @@ struct SetAlgebra: Sendable {
     }
 
     func store(in target: [UInt8]) -> CommandOutcome {
-        .rehearse(
-            Rehearsal(of: keys + [target]) { workspace, client throws(CommandError) in
+        .runOptimistically(
+            OptimisticTransaction(of: keys + [target]) { workspace, client throws(CommandError) in
                 var operands = SetOperands(keys, of: kind, for: rule)
                 // Every round leaves less unknown.
                 while !operands.isComplete {

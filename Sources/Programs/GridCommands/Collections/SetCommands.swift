@@ -51,8 +51,8 @@ struct SetCommands {
 
     private static func move(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let (source, target, member) = (request.bytes(at: 1), request.bytes(at: 2), request.bytes(at: 3))
-        return .rehearse(
-            Rehearsal(of: [source, target]) { workspace, client throws(CommandError) in
+        return .runOptimistically(
+            OptimisticTransaction(of: [source, target]) { workspace, client throws(CommandError) in
                 func operate(_ code: CollectionOperation.Code, on key: [UInt8]) throws(CommandError)
                     -> CollectionResult
                 {

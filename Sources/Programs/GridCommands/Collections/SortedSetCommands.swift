@@ -143,8 +143,8 @@ struct SortedSetCommands {
         let operation = try RangeRequest(request, from: 5, by: nil, stores: true).operation(
             request, boundsAt: 3)
         let (target, source) = (request.bytes(at: 1), request.bytes(at: 2))
-        return .rehearse(
-            Rehearsal(of: [source, target]) { workspace, client throws(CommandError) in
+        return .runOptimistically(
+            OptimisticTransaction(of: [source, target]) { workspace, client throws(CommandError) in
                 var filling = CollectionOperation(.put, of: .sortedSet)
                 for item in try workspace.operate(operation, on: source, for: client).copiedItems {
                     filling.append(item.span)

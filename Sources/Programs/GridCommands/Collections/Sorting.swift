@@ -39,8 +39,8 @@ struct Sorting: Sendable {
     private static func sort(stores: Bool) -> CommandHandler {
         { request, _ throws(CommandError) in
             let sorting = try Sorting(request, mayStore: stores)
-            return .rehearse(
-                Rehearsal(of: [sorting.key] + (sorting.target.map { [$0] } ?? [])) {
+            return .runOptimistically(
+                OptimisticTransaction(of: [sorting.key] + (sorting.target.map { [$0] } ?? [])) {
                     workspace, client throws(CommandError) in try sorting.carryOut(&workspace, &client)
                 })
         }

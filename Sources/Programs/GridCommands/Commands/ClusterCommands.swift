@@ -95,7 +95,8 @@ extension CommandTable {
         try requireCluster(client)
         guard let index = request.integer(at: 2) else { throw .notAnInteger }
         guard (0..<Int64(KeySlot.count)).contains(index) else { throw CommandError("ERR Invalid slot") }
-        return .survey(.share(.count, slots: SlotSet([KeySlot(index: UInt16(index))]))) { findings, client in
+        return .clusterQuery(.share(.count, slots: SlotSet([KeySlot(index: UInt16(index))]))) {
+            findings, client in
             client.reply.writeInteger(Int64(findings.keyCount))
             return .replied
         }

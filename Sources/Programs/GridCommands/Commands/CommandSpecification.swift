@@ -9,8 +9,9 @@ typealias CommandContinuation =
     @Sendable (_ answers: [CacheAnswer], _ client: inout ClientState) throws(CommandError) -> CommandOutcome
 
 /// Goes on with a command once it is known what there is among all keys.
-typealias SurveyContinuation =
-    @Sendable (_ findings: SurveyFindings, _ client: inout ClientState) throws(CommandError) -> CommandOutcome
+typealias ClusterQueryContinuation =
+    @Sendable (_ findings: ClusterQueryResults, _ client: inout ClientState) throws(CommandError) ->
+    CommandOutcome
 
 /// What a command needs after its handler ran.
 enum CommandOutcome: Sendable {
@@ -25,11 +26,11 @@ enum CommandOutcome: Sendable {
     /// The same, and the continuation hears of failures, too.
     case attempt([CacheRequest], then: CommandContinuation)
     /// To be carried out on copies of its keys: those of the script or transaction that it is a part of, or its own.
-    indirect case rehearse(Rehearsal)
+    indirect case runOptimistically(OptimisticTransaction)
     /// To wait for a change of keys.
     indirect case block(Blocking)
     /// What the cluster knows of all its keys; then whatever follows from it.
-    case survey(ClusterSurvey, then: SurveyContinuation)
+    case clusterQuery(ClusterQuery, then: ClusterQueryContinuation)
     /// To have these keys tracked for the client; then the rest.
     indirect case track([TrackedKey], then: CommandOutcome)
     /// To tell the client after its reply that the keys of these names have changed; then the rest.

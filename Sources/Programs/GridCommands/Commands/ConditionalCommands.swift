@@ -34,7 +34,7 @@ enum ConditionalCommands {
     private static func delete(
         _ key: [UInt8], if condition: ValueCondition?, wrongType: CommandError, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        try Rehearsal.ofOneCommand([key], &client) { _ in
+        try OptimisticTransaction.ofOneCommand([key], &client) { _ in
             .proceed([.orderedRead(key: key)]) { answers, client throws(CommandError) in
                 if let entry = answers[0].entry {
                     guard entry.kind == nil else { throw wrongType }
@@ -87,7 +87,7 @@ enum ConditionalCommands {
             return .replied
         }
         guard options.condition != .always else { return storing }
-        return try Rehearsal.ofOneCommand(pairs.map(\.key), &client) { _ in
+        return try OptimisticTransaction.ofOneCommand(pairs.map(\.key), &client) { _ in
             .proceed(pairs.map { .orderedRead(key: $0.key) }) { answers, client in
                 if answers.allSatisfy({ ($0.entry == nil) == (options.condition == .ifAbsent) }) {
                     return storing

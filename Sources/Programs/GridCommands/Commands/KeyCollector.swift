@@ -19,7 +19,7 @@ final class KeyCollector: Sendable {
     init(matching pattern: KeyPattern) { self.pattern = pattern }
 
     /// Returns how long the reply is so far.
-    func add(_ findings: SurveyFindings) -> Int {
+    func add(_ findings: ClusterQueryResults) -> Int {
         state.withLock { state in
             var page = RESPWriter()
             for name in findings.keys where state.seen.insert(name.hashValue).inserted {

@@ -20,7 +20,7 @@ extension CommandTable {
     /// `DBSIZE`: the other key spaces are counted key by key; of number 0 each member says how many it holds.
     static func countEntries(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         guard client.keySpace != .zero else {
-            return .survey(client.scoped(.count)) { findings, client in
+            return .clusterQuery(client.scoped(.count)) { findings, client in
                 if findings.isUnsupported { return countKeys(from: nil, counted: KeyCount(), client) }
                 client.reply.writeInteger(Int64(findings.keyCount))
                 return .replied
@@ -32,9 +32,9 @@ extension CommandTable {
     private static func countKeys(
         from cursor: KeyCursor?, counted: KeyCount, _ client: ClientState
     ) -> CommandOutcome {
-        let page = ClusterSurvey.list(
+        let page = ClusterQuery.list(
             from: cursor, limit: pageCount, matching: KeyPattern(in: client.keySpace).namePattern)
-        return .survey(client.scoped(page)) { findings, client in
+        return .clusterQuery(client.scoped(page)) { findings, client in
             let count = counted.adding(findings.keys)
             if let next = findings.next { return countKeys(from: next, counted: count, client) }
             client.reply.writeInteger(Int64(count.total))
@@ -47,7 +47,7 @@ extension CommandTable {
     }
 
     private static func drawKey(remainingCount: Int, _ client: inout ClientState) -> CommandOutcome {
-        .survey(.draw(client.random.next())) { findings, client in
+        .clusterQuery(.draw(client.random.next())) { findings, client in
             if let name = findings.keys.first {
                 if let key = client.keySpace.key(named: name) {
                     client.reply.writeBulk(key)
@@ -72,7 +72,8 @@ extension CommandTable {
     ) -> CommandOutcome {
         // A script runs again for each page.
         let limit = client.isScripted ? maximumScanCount : pageCount
-        return .survey(client.scoped(.list(from: cursor, limit: limit, matching: pattern.namePattern))) {
+        return .clusterQuery(client.scoped(.list(from: cursor, limit: limit, matching: pattern.namePattern)))
+        {
             findings, client throws(CommandError) in
             let maximum = client.configuration.maximumReplyByteCount
             guard collector.add(findings) <= maximum else {
@@ -114,14 +115,15 @@ extension CommandTable {
             index += 2
         }
         if client.isScripted { count = max(count, scriptedScanCount) }
-        return .survey(client.scoped(.list(from: cursor, limit: count, matching: pattern.namePattern))) {
+        return .clusterQuery(client.scoped(.list(from: cursor, limit: count, matching: pattern.namePattern)))
+        {
             [type, pattern] findings, client in
             // While older members take part, every value counts as a string.
             if let type, !findings.keys.isEmpty,
                 type != "string" || client.facilities.replica?.collections.isOpen == true
             {
                 guard client.facilities.replica?.collections.isOpen == true else {
-                    client.writePage(SurveyFindings(), matching: pattern)
+                    client.writePage(ClusterQueryResults(), matching: pattern)
                     return .replied
                 }
                 return writePage(findings, matching: pattern, ofType: type, client)
@@ -133,7 +135,8 @@ extension CommandTable {
 
     /// A key tells its type by how it takes a question to a list.
     private static func writePage(
-        _ findings: SurveyFindings, matching pattern: KeyPattern, ofType type: String, _ client: ClientState
+        _ findings: ClusterQueryResults, matching pattern: KeyPattern, ofType type: String,
+        _ client: ClientState
     ) -> CommandOutcome {
         .proceed(findings.keys.map { client.operate(CollectionOperation(.count, of: .list), on: $0) }) {
             answers, client in
@@ -167,7 +170,7 @@ extension CommandTable {
 
     /// Flushes a key space, or all; while a member of wire 1.0 takes part, the keys are deleted one after the other.
     static func flushCluster(_ space: KeySpace?) -> CommandOutcome {
-        .survey(.flush(space)) { findings, client in
+        .clusterQuery(.flush(space)) { findings, client in
             guard !findings.isUnsupported else {
                 return deleteKeys(from: nil, ofAllSpaces: space == nil, client)
             }
@@ -191,7 +194,7 @@ extension CommandTable {
         from cursor: KeyCursor?, ofAllSpaces isForAll: Bool, _ client: ClientState
     ) -> CommandOutcome {
         let pattern = isForAll ? nil : KeyPattern(in: client.keySpace).namePattern
-        return .survey(.list(from: cursor, limit: pageCount, matching: pattern)) { findings, client in
+        return .clusterQuery(.list(from: cursor, limit: pageCount, matching: pattern)) { findings, client in
             let names = Set(findings.keys).filter { isForAll || client.keySpace.key(named: $0) != nil }
             guard !names.isEmpty else {
                 return goOn(deletingFrom: findings.next, ofAllSpaces: isForAll, &client)

@@ -1,10 +1,10 @@
-// EVAL and what belongs to it. A script runs at the primary of its keys, or else like a transaction; see ``Rehearsal``.
+// EVAL and what belongs to it. A script runs at the primary of its keys, or else like a transaction; see ``OptimisticTransaction``.
 extension CommandTable {
     /// `EVAL` and its variants.
     static func evaluate(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
         -> CommandOutcome
     {
-        .rehearse(try ScriptRequest(request, of: client).rehearsal)
+        .runOptimistically(try ScriptRequest(request, of: client).optimisticTransaction)
     }
 
     static func loadScript(

@@ -31,8 +31,8 @@ extension CommandTable {
 
     /// Seconds since 1970 and the microseconds of the current one; the clock has milliseconds.
     static func tellTime(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        let time = client.rehearsedMicroseconds ?? client.facilities.clock.next(since: client.now)
-        if client.isScripted { client.rehearsedMicroseconds = time }
+        let time = client.transactionMicroseconds ?? client.facilities.clock.next(since: client.now)
+        if client.isScripted { client.transactionMicroseconds = time }
         client.reply.beginArray(count: 2)
         client.reply.writeBulk("\(time / 1_000_000)")
         client.reply.writeBulk("\(time % 1_000_000)")

@@ -25,7 +25,7 @@ enum TagCommands {
     static func invalidate(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
         -> CommandOutcome
     {
-        .survey(.invalidate(try tags(in: request, from: 1, atMost: ClusterSurvey.maximumTagCount))) {
+        .clusterQuery(.invalidate(try tags(in: request, from: 1, atMost: ClusterQuery.maximumTagCount))) {
             _, client in
             client.writeOkay()
             return .replied

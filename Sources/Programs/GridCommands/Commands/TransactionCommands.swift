@@ -36,8 +36,8 @@ extension CommandTable {
         switch TransactionForm(transaction, client) {
         case .steps(let plan):
             return client.trackingReads(of: transaction.queue, before: plan.begin(transaction, client))
-        case .rehearsal(let keys):
-            return try transaction.rehearsal(of: keys).begin(&client)
+        case .optimisticTransaction(let keys):
+            return try transaction.optimisticTransaction(of: keys).begin(&client)
         case .separate: break
         }
         guard !transaction.watchedKeys.isEmpty else {

@@ -19,7 +19,7 @@ enum WaitCommand {
         let guaranteed = max(1, client.weakestConcern.requiredCopies(ownerCount: ownerCount)) - 1
         // As in Redis, it does not wait within a transaction.
         guard let replica, count > guaranteed, guaranteed < ownerCount - 1, !client.transaction.isQueueing,
-            !client.transaction.isExecuting, client.rehearsedMicroseconds == nil
+            !client.transaction.isExecuting, client.transactionMicroseconds == nil
         else {
             client.reply.writeInteger(Int64(guaranteed))
             return .replied
@@ -29,7 +29,7 @@ enum WaitCommand {
         let question = ReplicaQuestion(
             sources: sources, wantedCount: wanted, includesDirectWrites: client.writes.includesDirectWrites,
             timeout: timeout == 0 ? nil : .milliseconds(timeout))
-        return .survey(.delivery(question)) { findings, client in
+        return .clusterQuery(.delivery(question)) { findings, client in
             client.writes.endWait(for: wanted, with: findings.replicas, under: ownership)
             client.reply.writeInteger(Int64(max(guaranteed, findings.replicas.count)))
             return .replied

@@ -20,11 +20,11 @@ final class ScriptHost: Sendable {
 
         mutating func run(
             _ call: ScriptCall, _ bytes: Span<UInt8>, _ input: ScriptRunner.Input,
-            knowing findings: RehearsalFindings,
+            knowing findings: OptimisticTransactionResults,
             _ hasReachedLimit: inout Bool
         ) -> ScriptRunner.Output? {
             (client.keySpace, client.reply.version) = (call.keySpace, call.protocolVersion)
-            (client.now, client.scriptNanoseconds, client.rehearsedMicroseconds) = (input.wall, 0, nil)
+            (client.now, client.scriptNanoseconds, client.transactionMicroseconds) = (input.wall, 0, nil)
             defer {
                 client.reply.forgetOutput()
                 if client.reply.hasErrors { _ = client.reply.takeErrors() }
@@ -97,7 +97,7 @@ final class ScriptHost: Sendable {
                 context = makeContext(rules: [UInt8](copying: rules), call.defaultTimeToLive, at: input.wall)
             }
             var hasReachedLimit = false
-            output = RehearsalFindings.lend(reader) {
+            output = OptimisticTransactionResults.lend(reader) {
                 context?.run(call, bytes, input, knowing: $0, &hasReachedLimit)
             }
             guard hasReachedLimit else { return }

@@ -57,8 +57,8 @@ struct ScriptRequest: Sendable {
     }
 
     /// The optimistic way, which first asks the primary if it may.
-    var rehearsal: Rehearsal {
-        Rehearsal(of: keys, script: self) { [call, keys] workspace, client throws(CommandError) in
+    var optimisticTransaction: OptimisticTransaction {
+        OptimisticTransaction(of: keys, script: self) { [call, keys] workspace, client throws(CommandError) in
             guard let parts = ScriptCall(call.span) else {
                 preconditionFailure("a call that was made here cannot be read")
             }

@@ -28,7 +28,7 @@ struct ScriptResult {
     init?(_ answer: CacheAnswer, isReadOnly: Bool) throws(CommandError) {
         if case .failed(let failure) = answer { throw CommandError(failure, isUpdate: !isReadOnly) }
         guard let steps = answer.steps else { return nil }
-        try Rehearsal.check(steps)
+        try OptimisticTransaction.check(steps)
         guard case .found(let entry) = steps[steps.count - 1] else { throw .unreadableResult }
         bytes = entry.value
     }

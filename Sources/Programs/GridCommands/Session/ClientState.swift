@@ -62,10 +62,10 @@ struct ClientState: Sendable {
     var now: WallTime
     /// How much processor time scripts have taken for the command in progress, however often it began again.
     var scriptNanoseconds = 0
-    /// What `TIME` tells during a ``Rehearsal``.
-    var rehearsedMicroseconds: UInt64?
-    /// The keyspace events of the latest ``Rehearsal``, if the command in progress has one.
-    var rehearsedEvents: [KeyEvent]?
+    /// What `TIME` tells during a ``OptimisticTransaction``.
+    var transactionMicroseconds: UInt64?
+    /// The keyspace events of the latest ``OptimisticTransaction``, if the command in progress has one.
+    var transactionEvents: [KeyEvent]?
     /// Whether the commands are those of a script.
     var isScripted = false
     var transaction = Transaction()
@@ -109,7 +109,7 @@ struct ClientState: Sendable {
     mutating func beginCommand(number: UInt64, in frame: BinaryFrame?, at start: WallTime) {
         if isRestricted, user == nil { anonymousCommandCount += 1 }
         (now, commandNumber, latestCommand) = (start, number, CommandPlace())
-        (scriptNanoseconds, rehearsedEvents) = (0, nil)
+        (scriptNanoseconds, transactionEvents) = (0, nil)
         if mutedCommandCount > 0 {
             if mutedCommandCount < .max { mutedCommandCount -= 1 }
             reply.mute()
@@ -132,7 +132,7 @@ struct ClientState: Sendable {
 
     /// The same for the result of its survey.
     mutating func goOn(
-        _ continuation: SurveyContinuation, after result: Result<SurveyFindings, OperationFailure>
+        _ continuation: ClusterQueryContinuation, after result: Result<ClusterQueryResults, OperationFailure>
     ) -> CommandOutcome? {
         do throws(CommandError) {
             switch result {

@@ -2,7 +2,7 @@
 package enum CommandEvents: Sendable {
     /// Its changes have events of other names.
     case named(KeyEventNames)
-    /// Its requests commit the result of a ``Rehearsal``, in which these have happened.
+    /// Its requests commit the result of a ``OptimisticTransaction``, in which these have happened.
     case recorded([KeyEvent])
 }
 
@@ -20,6 +20,6 @@ extension ClientState {
 extension CommandSession {
     /// Those of the command in progress.
     package var events: CommandEvents? {
-        client.rehearsedEvents.map { .recorded($0) } ?? client.eventNames.map { .named($0) }
+        client.transactionEvents.map { .recorded($0) } ?? client.eventNames.map { .named($0) }
     }
 }

@@ -16,7 +16,7 @@ extension CommandSession {
             endTransaction()
             return nil
         }
-        (client.now, client.rehearsedEvents) = (now, nil)
+        (client.now, client.transactionEvents) = (now, nil)
         do throws(CommandError) {
             let outcome = try table.begin(request, &client)
             return carryOut(client.trackingReads(of: [request], before: outcome))

@@ -126,7 +126,7 @@ package struct CommandSession: ~Copyable {
     package mutating func receive(_ bytes: Span<UInt8>) {
         switch phase {
         case .closing, .aborted: break
-        case .ready, .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingSurvey,
+        case .ready, .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingQuery,
             .awaitingAdministration, .blocked:
             directByteCount = 0
             parser.receive(bytes)
@@ -291,8 +291,8 @@ package struct CommandSession: ~Copyable {
     private mutating func carryOut(_ outcome: CommandOutcome, by replica: Replica?, at now: WallTime)
         -> SessionStep?
     {
-        if case .rehearse(let rehearsal) = outcome {
-            return carryOut(rehearsal.begun(&client), by: replica, at: now)
+        if case .runOptimistically(let optimisticTransaction) = outcome {
+            return carryOut(optimisticTransaction.begun(&client), by: replica, at: now)
         }
         let executor = client.decidesAtOnce ? replica.map(Executor.init) : nil
         guard case .proceed(let requests, let continuation) = outcome, requests.count == 1,
@@ -326,8 +326,8 @@ package struct CommandSession: ~Copyable {
         case .attempt(let requests, let continuation):
             phase = .awaitingFollowUp(continuation, isUpdate: nil)
             return performAll(requests, isUpdate: requests.contains(where: \.isUpdate))
-        case .rehearse(let rehearsal):
-            return begin(rehearsal.begun(&client))
+        case .runOptimistically(let optimisticTransaction):
+            return begin(optimisticTransaction.begun(&client))
         case .block(let blocking):
             guard !client.transaction.isExecuting else {
                 blocking.writeNothing(to: &client.reply)
@@ -336,9 +336,9 @@ package struct CommandSession: ~Copyable {
             phase = .blocked(blocking)
             blockCount += 1
             return .block(blocking.awaited, until: blocking.end)
-        case .survey(let survey, let reply):
-            phase = .awaitingSurvey(reply)
-            return .survey(survey)
+        case .clusterQuery(let clusterQuery, let reply):
+            phase = .awaitingQuery(reply)
+            return .clusterQuery(clusterQuery)
         case .track(let keys, let rest):
             followUp = rest
             return .track(keys)
@@ -423,7 +423,7 @@ package struct CommandSession: ~Copyable {
             client.write(reply, answers)
         case .awaitingFollowUp(let continuation, let isUpdate):
             followUp = client.goOn(continuation, after: answers, isUpdate: isUpdate)
-        case .ready, .awaitingSurvey, .awaitingAdministration, .blocked, .closing, .aborted:
+        case .ready, .awaitingQuery, .awaitingAdministration, .blocked, .closing, .aborted:
             preconditionFailure("no command waits for answers")
         }
     }
@@ -431,8 +431,8 @@ package struct CommandSession: ~Copyable {
     /// Writes the reply of the command in progress.
     ///
     /// - Precondition: ``next(at:)`` returned ``SessionStep/survey(_:)``.
-    package mutating func resume(with result: Result<SurveyFindings, OperationFailure>) {
-        guard case .awaitingSurvey(let continuation) = phase else {
+    package mutating func resume(with result: Result<ClusterQueryResults, OperationFailure>) {
+        guard case .awaitingQuery(let continuation) = phase else {
             preconditionFailure("no command waits for what is found among the keys")
         }
         phase = .ready

@@ -388,7 +388,8 @@ struct Pipeline: Sendable {
                 parser.receive(transcript.span.extracting(firstByte..<firstByte + command.byteCount))
                 // It was parsed before.
                 _ = try? parser.nextRequest()
-                rest = .rehearse(try ScriptRequest(parser.request, of: client).rehearsal.declined)
+                rest = .runOptimistically(
+                    try ScriptRequest(parser.request, of: client).optimisticTransaction.declined)
             } else {
                 let isReadOnly =
                     if case .script(true, _) = steps[firstStep].request.action { true } else { false }
@@ -396,7 +397,7 @@ struct Pipeline: Sendable {
                     exchange(&answers[firstStep], with: .missing), isReadOnly: isReadOnly)
                 let messages = try result?.write(to: &client.reply) ?? []
                 guard !messages.isEmpty else { return nil }
-                rest = Rehearsal.publish(messages)
+                rest = OptimisticTransaction.publish(messages)
                 openUpdateCount += 1
             }
         } catch {

@@ -8,14 +8,14 @@ enum SessionPhase {
     /// Without `isUpdate` the continuation hears of failures.
     case awaitingFollowUp(CommandContinuation, isUpdate: Bool?)
     case blocked(Blocking)
-    case awaitingSurvey(SurveyContinuation)
+    case awaitingQuery(ClusterQueryContinuation)
     case awaitingAdministration
     case closing
     case aborted
 
     var awaitsAnswer: Bool {
         switch self {
-        case .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingSurvey, .awaitingAdministration,
+        case .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingQuery, .awaitingAdministration,
             .blocked:
             true
         case .ready, .closing, .aborted: false
@@ -26,7 +26,7 @@ enum SessionPhase {
     var awaitsRequests: Bool {
         switch self {
         case .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp: true
-        case .ready, .awaitingSurvey, .awaitingAdministration, .blocked, .closing, .aborted: false
+        case .ready, .awaitingQuery, .awaitingAdministration, .blocked, .closing, .aborted: false
         }
     }
 
@@ -35,7 +35,7 @@ enum SessionPhase {
         switch self {
         case .awaitingAnswer(let reply): reply.part
         case .awaitingAnswers(let reply, _): reply.part
-        case .ready, .awaitingFollowUp, .awaitingSurvey, .awaitingAdministration, .closing, .aborted,
+        case .ready, .awaitingFollowUp, .awaitingQuery, .awaitingAdministration, .closing, .aborted,
             .blocked:
             .whole
         }

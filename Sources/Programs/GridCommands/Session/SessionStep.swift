@@ -10,7 +10,7 @@ package enum SessionStep: Hashable, Sendable {
     /// Begin what ``CommandSession/offerRequests(to:)`` hands over, and go on; resume with each answer and its ticket whenever that comes.
     case dispatch
     /// Ask the cluster this about all its keys, and resume with the result.
-    case survey(ClusterSurvey)
+    case clusterQuery(ClusterQuery)
     /// From now on give the client other messages; nothing is to be resumed.
     case resubscribe([SubscriptionChange])
     /// From now on tell the client when one of these keys changes or expires; nothing is to be resumed.
@@ -35,7 +35,7 @@ package enum SessionStep: Hashable, Sendable {
     /// Whether only a node that takes part in the cluster can carry it out.
     package var asksCluster: Bool {
         switch self {
-        case .performAll, .survey, .block: true
+        case .performAll, .clusterQuery, .block: true
         case .dispatch, .resubscribe, .track, .monitor, .administer, .postpone, .deliverOutput, .needsInput,
             .close,
             .abort:

@@ -3,7 +3,7 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// What the commands of a ``Rehearsal`` make of one collection.
+/// What the commands of a ``OptimisticTransaction`` make of one collection.
 ///
 /// A small one is copied. A large one stays at its primary, which is asked to try each operation after the changes so far; so a script
 /// costs by what it does. Only one with many operations fetches all of it.
@@ -41,7 +41,7 @@ struct CollectionDraft: Sendable {
 
     /// Carries out an operation, and tells whether it has changed anything; `nil` when the primary has to be asked first.
     mutating func carryOut(
-        _ operand: [UInt8], limit: Int, mayDiverge: Bool, knowing findings: inout RehearsalFindings
+        _ operand: [UInt8], limit: Int, mayDiverge: Bool, knowing findings: inout OptimisticTransactionResults
     ) -> (
         result: CollectionResult, hasChanged: Bool
     )? {
@@ -63,7 +63,7 @@ struct CollectionDraft: Sendable {
     }
 
     /// `nil` when the primary has to be asked first.
-    mutating func flatForm(knowing findings: inout RehearsalFindings) -> [UInt8]? {
+    mutating func flatForm(knowing findings: inout OptimisticTransactionResults) -> [UInt8]? {
         copy != nil || fetchCopy(knowing: &findings) ? copy?.flatForm : nil
     }
 
@@ -80,9 +80,11 @@ struct CollectionDraft: Sendable {
         source.map { EntryUpdate(key: $0.key, condition: .ifVersion($0.version), operation) }
     }
 
-    private mutating func trial(of operand: [UInt8], knowing findings: inout RehearsalFindings) -> (
-        result: CollectionResult, effects: [UInt8]
-    )? {
+    private mutating func trial(of operand: [UInt8], knowing findings: inout OptimisticTransactionResults)
+        -> (
+            result: CollectionResult, effects: [UInt8]
+        )?
+    {
         guard let question = question(CollectionOperation(.trial, of: kind).appending(effects, operand)),
             var result = findings.result(of: question)
         else { return nil }
@@ -91,7 +93,7 @@ struct CollectionDraft: Sendable {
         return (result, made)
     }
 
-    private mutating func fetchCopy(knowing findings: inout RehearsalFindings) -> Bool {
+    private mutating func fetchCopy(knowing findings: inout OptimisticTransactionResults) -> Bool {
         guard let question = question(CollectionOperation(.export, of: kind)),
             var result = findings.result(of: question)
         else { return false }

@@ -1,7 +1,7 @@
 import GridReplication
 import GridVersioning
 
-/// Starts the tracking of the keys that a ``Rehearsal`` has read, once its changes are made.
+/// Starts the tracking of the keys that a ``OptimisticTransaction`` has read, once its changes are made.
 ///
 /// Earlier is not possible: the keys are known only after the run, and its own commit would end their tracking. Another client may
 /// change a key in between, so each primary is then asked whether the key still has the version that the client has seen. That question

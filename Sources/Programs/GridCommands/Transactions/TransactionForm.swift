@@ -5,8 +5,8 @@ import GridReplication
 enum TransactionForm: Sendable {
     /// Its commands are steps that an owner takes together, whatever it finds.
     case steps(TransactionPlan)
-    /// What some of its commands do depends on what they find; see ``Rehearsal``.
-    case rehearsal(of: [[UInt8]])
+    /// What some of its commands do depends on what they find; see ``OptimisticTransaction``.
+    case optimisticTransaction(of: [[UInt8]])
     /// One command after the other: older members prevent a transaction over several primaries, or a command is about more than entries.
     case separate
 
@@ -42,7 +42,7 @@ enum TransactionForm: Sendable {
         // At one of several primaries a watched key can expire between its check and the steps, which would then find it absent.
         if !transaction.watchedKeys.isEmpty, !client.canDecideTogether(allKeys) { isSimple = false }
         if isSimple, transaction.needsJournal(for: client) { isSimple = false }
-        self = isSimple && plan.hasSteps ? .steps(plan) : .rehearsal(of: keys)
+        self = isSimple && plan.hasSteps ? .steps(plan) : .optimisticTransaction(of: keys)
     }
 }
 
@@ -82,9 +82,9 @@ struct TransactionPlan: Sendable {
                 return add([request], .one(reply), &client)
             case .performAll(let requests, let reply):
                 return add(requests, .several(reply, count: requests.count), &client)
-            case .proceed, .attempt, .rehearse, .block:
+            case .proceed, .attempt, .runOptimistically, .block:
                 return .dependsOnEntries
-            case .survey, .track, .invalidate, .administer, .resubscribe, .monitor, .close:
+            case .clusterQuery, .track, .invalidate, .administer, .resubscribe, .monitor, .close:
                 return .isAboutMore
             }
         } catch {
@@ -164,8 +164,8 @@ extension Transaction {
     }
 
     /// The commands on copies of `keys`, unless a watched key has changed.
-    func rehearsal(of keys: [[UInt8]]) -> Rehearsal {
-        Rehearsal(of: keys + watchedKeys.map(\.key), watching: watchedKeys) {
+    func optimisticTransaction(of keys: [[UInt8]]) -> OptimisticTransaction {
+        OptimisticTransaction(of: keys + watchedKeys.map(\.key), watching: watchedKeys) {
             workspace, original in
             var client = original
             defer { (original.reply, original.scriptNanoseconds) = (client.reply, client.scriptNanoseconds) }

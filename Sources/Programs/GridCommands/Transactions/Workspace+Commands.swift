@@ -31,14 +31,14 @@ extension Workspace {
         switch outcome {
         case .replied:
             return .replied
-        case .rehearse(let rehearsal):
-            return perform(rehearsal, &client)
+        case .runOptimistically(let optimisticTransaction):
+            return perform(optimisticTransaction, &client)
         case .block(let blocking):
             blocking.writeNothing(to: &client.reply)
             return .replied
-        case .survey(let survey, let continuation):
-            guard case .list(_, _, let pattern) = survey.unshared else { return .impossible }
-            guard var found = findings.findings(of: survey) else { return .interrupted }
+        case .clusterQuery(let clusterQuery, let continuation):
+            guard case .list(_, _, let pattern) = clusterQuery.unshared else { return .impossible }
+            guard var found = findings.findings(of: clusterQuery) else { return .interrupted }
             amend(&found, matching: pattern)
             do throws(CommandError) {
                 return finish(try continuation(found, &client), &client)
@@ -81,7 +81,9 @@ extension Workspace {
     }
 
     /// Carries out a rehearsal as a part of this one; if it fails, it has changed nothing.
-    private mutating func perform(_ rehearsal: Rehearsal, _ client: inout ClientState) -> Course {
+    private mutating func perform(_ optimisticTransaction: OptimisticTransaction, _ client: inout ClientState)
+        -> Course
+    {
         let before = self
         // A script takes whatever has been written for the reply to its first call.
         var earlier = RESPWriter(version: client.reply.version)
@@ -91,8 +93,10 @@ extension Workspace {
             swap(&client.reply, &earlier)
         }
         do throws(CommandError) {
-            try rehearsal.perform(&self, &client)
-            if client.reply.byteCount == 0 { rehearsal.withoutReply?.writeNothing(to: &client.reply) }
+            try optimisticTransaction.perform(&self, &client)
+            if client.reply.byteCount == 0 {
+                optimisticTransaction.withoutReply?.writeNothing(to: &client.reply)
+            }
         } catch {
             revert(to: before)
             client.reply.writeError(error.message)
@@ -134,8 +138,8 @@ extension Workspace {
     }
 }
 
-extension ClusterSurvey {
-    fileprivate var unshared: ClusterSurvey {
-        if case .share(let survey, _) = self { survey.unshared } else { self }
+extension ClusterQuery {
+    fileprivate var unshared: ClusterQuery {
+        if case .share(let clusterQuery, _) = self { clusterQuery.unshared } else { self }
     }
 }

@@ -8,7 +8,7 @@ import GridVersioning
 /// Copies of entries, on which commands are carried out before an owner makes all their changes at once.
 ///
 /// What commands do here has no effect outside. The owner makes the changes only if the entries that were looked at are still
-/// the same; see ``Rehearsal``.
+/// the same; see ``OptimisticTransaction``.
 struct Workspace: Sendable {
     /// How many bytes the messages of one command have at most.
     private static var maximumMessageByteCount: Int { 16 << 20 }
@@ -29,7 +29,7 @@ struct Workspace: Sendable {
     private var usedKeyCount = 0
     /// The most elements that one command has returned.
     private var longestItemCount = 0
-    var findings: RehearsalFindings
+    var findings: OptimisticTransactionResults
     /// What is to be published once the changes are made.
     private(set) var messages: [ChannelMessage] = []
     private var messageByteCount = 0
@@ -54,7 +54,8 @@ struct Workspace: Sendable {
 
     /// - Precondition: `answers` are those to reads of `keys`, and none is a failure.
     init(
-        _ keys: [[UInt8]], _ answers: [CacheAnswer], knowing findings: RehearsalFindings, mayDiverge: Bool,
+        _ keys: [[UInt8]], _ answers: [CacheAnswer], knowing findings: OptimisticTransactionResults,
+        mayDiverge: Bool,
         at now: WallTime, maximumValueByteCount: Int
     ) {
         self.now = now
@@ -237,7 +238,7 @@ struct Workspace: Sendable {
     }
 
     /// A page of the cluster's keys without those that were deleted here; those that were made here end the last page.
-    func amend(_ page: inout SurveyFindings, matching pattern: GlobPattern?) {
+    func amend(_ page: inout ClusterQueryResults, matching pattern: GlobPattern?) {
         page.keys.removeAll { key in
             guard let index = knownIndex(of: key), copies[index].isChanged else { return false }
             return copies[index].current == nil || copies[index].original == nil

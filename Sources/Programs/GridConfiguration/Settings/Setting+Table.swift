@@ -116,7 +116,7 @@ extension Setting {
             .duration(in: .milliseconds(1)...(.seconds(3_600))),
             "Maximum time a peer's clock may be ahead before its changes are rejected."),
         Setting(
-            "hand_over_mb_per_sec", \.replication.handOverMebibytesPerSecond,
+            "hand_over_mb_per_sec", \.replication.handoffMebibytesPerSecond,
             .mebibytesPerSecond(in: 1...65_536),
             "Handoff rate limit per I/O thread, for slots and hints sent and for slots pulled from all "
                 + "peers combined; it also allows only one entry for every 600 bytes."),

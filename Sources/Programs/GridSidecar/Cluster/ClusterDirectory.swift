@@ -89,10 +89,12 @@ final class ClusterDirectory: Sendable {
 
     /// Carries out a survey; a share is that of the slots which clients are told this node is master of.
     func perform(
-        _ survey: ClusterSurvey, on plane: PlaneDriver,
-        _ completion: @escaping (Result<SurveyFindings, OperationFailure>) -> Void
+        _ clusterQuery: ClusterQuery, on plane: PlaneDriver,
+        _ completion: @escaping (Result<ClusterQueryResults, OperationFailure>) -> Void
     ) {
-        guard case .share(let whole, nil) = survey else { return plane.perform(survey, completion) }
+        guard case .share(let whole, nil) = clusterQuery else {
+            return plane.perform(clusterQuery, completion)
+        }
         findTopology(on: plane) { plane.perform(.share(whole, slots: $0?.localSlots), completion) }
     }
 

@@ -22,7 +22,7 @@ final class ClientBacklog {
 
     private let stream: TCPStream
     private let counters: ServerCounters
-    private let onOccurrence: @Sendable (ServerOccurrence) -> Void
+    private let onEvent: @Sendable (ServerEvent) -> Void
     private var policy: BacklogPolicy
     private var timer: LoopTimer?
     /// Above so much unread output requests wait.
@@ -39,11 +39,11 @@ final class ClientBacklog {
 
     init(
         of stream: TCPStream, limitInBytes: Int, counters: ServerCounters,
-        onOccurrence: @escaping @Sendable (ServerOccurrence) -> Void
+        onEvent: @escaping @Sendable (ServerEvent) -> Void
     ) {
         self.stream = stream
         self.counters = counters
-        self.onOccurrence = onOccurrence
+        self.onEvent = onEvent
         policy = BacklogPolicy(limitInBytes: limitInBytes)
         stream.lowWaterMark = Self.lowWaterByteCount
         stream.onSent = { [unowned self] in count($0) }
@@ -133,7 +133,7 @@ final class ClientBacklog {
     private func reportOverflow() {
         counters.countBacklogOverflow()
         let address = stream.remoteAddress?.description ?? "?"
-        onOccurrence(.backlogOverflow(remoteAddress: address, limitInBytes: policy.limitInBytes))
+        onEvent(.backlogOverflow(remoteAddress: address, limitInBytes: policy.limitInBytes))
     }
 
     private func measure(_ waitingByteCount: Int) -> Int {

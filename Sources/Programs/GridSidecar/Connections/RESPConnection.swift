@@ -33,7 +33,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private let replica: Replica
     private let roster: ConnectionRoster
     private let counters: ServerCounters
-    private let onOccurrence: @Sendable (ServerOccurrence) -> Void
+    private let onEvent: @Sendable (ServerEvent) -> Void
     private let inputHighWaterByteCount: Int
     @safe @exclusivity(unchecked) private var session: CommandSession
     @safe @exclusivity(unchecked) private var isAdvancing = false
@@ -50,7 +50,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     /// There is one while the client keeps keys in its own memory.
     @safe @exclusivity(unchecked) private var tracking: ClientTracking?
     /// There is one while a command is blocked.
-    @safe @exclusivity(unchecked) private var vigil: KeyVigil?
+    @safe @exclusivity(unchecked) private var blockedClient: BlockedClient?
     private let sentinelHost: String?
     /// The topics whose subscribers have changed; the confirmations wait until the other members count them.
     @safe @exclusivity(unchecked) private var unannounced: [Topic] = []
@@ -67,7 +67,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         _ client: ClientConnection, _ socket: AcceptedSocket, securedBy tls: TLSSession?,
         on plane: PlaneDriver,
         _ configuration: RESPServerConfiguration, administration: Administration, roster: ConnectionRoster,
-        counters: ServerCounters, onOccurrence: @escaping @Sendable (ServerOccurrence) -> Void
+        counters: ServerCounters, onEvent: @escaping @Sendable (ServerEvent) -> Void
     ) {
         // A client that is gone already is not missed.
         guard let stream = try? TCPStream.adopt(socket, on: plane.loop, securedBy: tls) else {
@@ -75,7 +75,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         }
         let connection = RESPConnection(
             client, stream, on: plane, configuration, administration: administration, roster: roster,
-            counters: counters, onOccurrence: onOccurrence)
+            counters: counters, onEvent: onEvent)
         roster.insert(connection)
         connection.feeds.open()
         // From here on the stream keeps the connection alive, and lets go of it when it ends.
@@ -90,7 +90,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private init(
         _ client: ClientConnection, _ stream: TCPStream, on plane: PlaneDriver,
         _ configuration: RESPServerConfiguration, administration: Administration, roster: ConnectionRoster,
-        counters: ServerCounters, onOccurrence: @escaping @Sendable (ServerOccurrence) -> Void
+        counters: ServerCounters, onEvent: @escaping @Sendable (ServerEvent) -> Void
     ) {
         self.roster = roster
         sentinelHost = configuration.session.dialect == .sentinel ? client.remoteHost : nil
@@ -100,7 +100,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         self.administration = administration
         replica = administration.node.replica
         self.counters = counters
-        self.onOccurrence = onOccurrence
+        self.onEvent = onEvent
         inputHighWaterByteCount = configuration.inputHighWaterByteCount
         session = CommandSession(
             connection: client, configuration: configuration.session, facilities: administration.facilities,
@@ -108,7 +108,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         session.slice = TimeSlice { [replica] in replica.wall }
         backlog = ClientBacklog(
             of: stream, limitInBytes: configuration.maximumBacklogByteCount, counters: counters,
-            onOccurrence: onOccurrence)
+            onEvent: onEvent)
     }
 
     // MARK: Events
@@ -186,7 +186,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         feeds.close(after: session.stopListening())
         if !unannounced.isEmpty { administration.exchange.announce(unannounced) }
         tracking.take()?.end()
-        vigil.take()?.end()
+        blockedClient.take()?.end()
         countCommands()
     }
 
@@ -268,13 +268,13 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         while !needsNothing, !isAwaitingDrain, !session.isAwaitingAnswer {
             if tracking != nil, !session.isWithinCommand { pushInvalidations() }
             let step = session.next(at: now, using: replica)
-            if vigil != nil, !session.isBlocking { vigil.take()?.end() }
+            if blockedClient != nil, !session.isBlocking { blockedClient.take()?.end() }
             // A client that loses its connection finds another node; an error it may pass on to its user.
             if step.asksCluster, !replica.acceptsRequests { return end() }
             switch step {
             case .performAll(let requests): performAll(requests, at: now)
             case .dispatch: dispatch(at: now)
-            case .survey(let survey): perform(survey)
+            case .clusterQuery(let clusterQuery): perform(clusterQuery)
             case .resubscribe(let changes): unannounced += feeds.resubscribe(changes)
             case .track(let keys): track(keys, at: now)
             case .monitor:
@@ -333,7 +333,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
 
     /// Cuts off a client that speaks HTTP, as Redis does: whatever it sent may not come from its user.
     private func abort() {
-        onOccurrence(.crossProtocolRequest(remoteAddress: stream.remoteAddress?.description ?? "?"))
+        onEvent(.crossProtocolRequest(remoteAddress: stream.remoteAddress?.description ?? "?"))
         cutOff()
     }
 
@@ -399,22 +399,22 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     }
 
     private func block(for awaited: Awaited, until end: WallTime?) {
-        if session.hasJustBlocked { vigil.take()?.end() }
-        let vigil =
-            vigil
-            ?? KeyVigil(of: id, for: awaited, in: administration, on: plane.loop) { [self] in
+        if session.hasJustBlocked { blockedClient.take()?.end() }
+        let blockedClient =
+            blockedClient
+            ?? BlockedClient(of: id, for: awaited, in: administration, on: plane.loop) { [self] in
                 session.resume(at: replica.wall)
                 advance()
                 // A client that has replies to read first holds up nobody else.
                 if isAwaitingDrain { administration.lines.rest(id) }
             }
-        self.vigil = vigil
-        if !vigil.sleep(until: end) { session.resume(at: replica.wall) }
+        self.blockedClient = blockedClient
+        if !blockedClient.sleep(until: end) { session.resume(at: replica.wall) }
     }
 
     /// Holds the replies back until those whom the latest command has woken are served; returns whether it does.
     private func awaitsBlockedClients() -> Bool {
-        guard vigil == nil, !session.isWithinCommand, session.mayHaveFed else { return false }
+        guard blockedClient == nil, !session.isWithinCommand, session.mayHaveFed else { return false }
         return administration.lines.whenAtRest { [self, loop = plane.loop] in
             loop.submit { if !self.isClosed, !self.isAdvancing { self.deliverOutput() } }
         }
@@ -422,15 +422,15 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
 
     /// Ends a command that is blocked; returns whether there was one.
     func unblock(by interruption: Interruption) -> Bool {
-        guard vigil?.isAsleep == true else { return false }
-        vigil.take()?.end()
+        guard blockedClient?.isAsleep == true else { return false }
+        blockedClient.take()?.end()
         session.resume(at: replica.wall, after: interruption)
         advance()
         return true
     }
 
-    private func perform(_ survey: ClusterSurvey) {
-        administration.directory.perform(survey, on: plane) { [self] result in
+    private func perform(_ clusterQuery: ClusterQuery) {
+        administration.directory.perform(clusterQuery, on: plane) { [self] result in
             guard !isClosed else { return }
             session.resume(with: result)
             advance()

@@ -64,7 +64,7 @@ final class ReplicationAudit {
         [Item]]
     {
         // The copies that a crash has cost are not back before the handoffs are over.
-        let crashCount = ownership.outboxes.contains { $0?.isHandingOver == true } ? 0 : ownership.crashCount
+        let crashCount = ownership.outboxes.contains { $0?.isHandingOff == true } ? 0 : ownership.crashCount
         let members = Set(ownership.table.members.map { OriginTag(of: $0.id) })
         var items: [Subject: [Item]] = [:]
         for connection in connections {

@@ -61,7 +61,7 @@ final class KeyEventPublisher: Sendable {
         let (replica, loop) = (node.replica, node.planes[0].loop)
         let ownership = replica.ownership
         // What is being handed over is new to this node only.
-        var messages = events.takeMessages { ownership.isPrimary(of: $0) && replica.isSettled($0) }
+        var messages = events.takeMessages { ownership.isPrimary(of: $0) && replica.isSynced($0) }
         if replica.isRebalancing(at: loop.now) {
             messages = takeWithheld(at: loop.now) + messages
         } else {

@@ -18,22 +18,22 @@ struct KeyspaceModel {
     var supportsFences = true
 
     /// What there is among all keys; whoever lists them gets as many as he looks at, and never comes back.
-    mutating func findings(_ survey: ClusterSurvey, at now: WallTime) -> SurveyFindings {
+    mutating func findings(_ clusterQuery: ClusterQuery, at now: WallTime) -> ClusterQueryResults {
         let keys = slots.filter { $0.entry.isLive(at: now) }.map(\.key)
-        switch survey {
+        switch clusterQuery {
         case .list(_, let limit, let pattern):
             let listed = keys.prefix(limit).filter { pattern?.matches($0.span) ?? true }
-            return SurveyFindings(keys: listed, next: keys.count > limit ? KeyCursor(rawValue: 1) : nil)
-        case .count: return SurveyFindings(keyCount: keys.count)
+            return ClusterQueryResults(keys: listed, next: keys.count > limit ? KeyCursor(rawValue: 1) : nil)
+        case .count: return ClusterQueryResults(keyCount: keys.count)
         case .draw(let number):
-            return SurveyFindings(keys: keys.isEmpty ? [] : [keys[Int(number % UInt64(keys.count))]])
+            return ClusterQueryResults(keys: keys.isEmpty ? [] : [keys[Int(number % UInt64(keys.count))]])
         case .share(.count, let shared?):
-            return SurveyFindings(keyCount: keys.count { shared.contains(KeySlot(of: $0.span)) })
+            return ClusterQueryResults(keyCount: keys.count { shared.contains(KeySlot(of: $0.span)) })
         case .share(let whole, _): return findings(whole, at: now)
-        case .member, .custody, .snapshots, .invalidate, .changes, .delivery, .visibility:
-            return SurveyFindings()
+        case .member, .syncStatus, .snapshots, .invalidate, .changes, .delivery, .visibility:
+            return ClusterQueryResults()
         case .flush(let space):
-            var findings = SurveyFindings()
+            var findings = ClusterQueryResults()
             findings.isUnsupported = !supportsFences
             if supportsFences { slots.removeAll { space == nil || KeySpace(of: $0.key.span) == space } }
             return findings

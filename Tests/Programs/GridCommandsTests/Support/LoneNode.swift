@@ -68,10 +68,12 @@ final class LoneNode {
         }
     }
 
-    func findings(_ survey: ClusterSurvey, at now: WallTime) -> Result<SurveyFindings, OperationFailure> {
+    func findings(_ clusterQuery: ClusterQuery, at now: WallTime) -> Result<
+        ClusterQueryResults, OperationFailure
+    > {
         var effects = DataPlaneEffects()
-        _ = plane.begin(survey, at: Self.moment(now), into: &effects)
-        return effects.surveyed.last?.result ?? .failure(.notReady)
+        _ = plane.begin(clusterQuery, at: Self.moment(now), into: &effects)
+        return effects.completedQueries.last?.result ?? .failure(.notReady)
     }
 
     private static func moment(_ wall: WallTime) -> Moment {

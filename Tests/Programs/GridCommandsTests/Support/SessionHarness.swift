@@ -20,7 +20,7 @@ final class SessionHarness {
     var now = SessionHarness.start
     /// Every request to the cache, in order.
     private(set) var requests: [CacheRequest] = []
-    private(set) var surveys: [ClusterSurvey] = []
+    private(set) var clusterQueries: [ClusterQuery] = []
     private(set) var subscriptionChanges: [SubscriptionChange] = []
     private(set) var trackedKeys: [TrackedKey] = []
     private(set) var administrativeRequests: [AdministrativeRequest] = []
@@ -32,7 +32,7 @@ final class SessionHarness {
     /// What others do just before a request is answered.
     var interference: ((CacheRequest) -> Void)?
     /// Answers every question about all keys.
-    var surveyFailure: OperationFailure?
+    var clusterQueryFailure: OperationFailure?
     var administrativeAnswer: AdministrativeAnswer?
     /// Whether what is dispatched waits for ``answerDispatched(at:)``.
     var holdsAnswers = false
@@ -120,11 +120,11 @@ final class SessionHarness {
                     dispatched.append((request, ticket))
                     if !holdsAnswers { answerDispatched(at: 0) }
                 }
-            case .survey(let survey):
-                surveys.append(survey)
+            case .clusterQuery(let clusterQuery):
+                clusterQueries.append(clusterQuery)
                 session.resume(
-                    with: surveyFailure.map { .failure($0) } ?? node?.findings(survey, at: now)
-                        ?? .success(keyspace.findings(survey, at: now)))
+                    with: clusterQueryFailure.map { .failure($0) } ?? node?.findings(clusterQuery, at: now)
+                        ?? .success(keyspace.findings(clusterQuery, at: now)))
             case .resubscribe(let changes):
                 subscriptionChanges += changes
             case .track(let keys):

@@ -1,0 +1,67 @@
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridWire
+
+/// How orders and inquiries are spelled for a member, and which it cannot be sent; the one place that knows older releases for them.
+enum ForwardingDialect: Hashable, Sendable {
+    case current
+    /// Wire 1.0 has updates, transactions and reads instead, without deadlines, doubts and copies.
+    case wireOne
+
+    init(of node: UInt16, in ownership: Ownership, over rpc: borrowing PeerRPC) {
+        self = rpc.member(node, of: ownership, supports: .ordering) ? .current : .wireOne
+    }
+
+    /// That of a member which has sent a message of this kind.
+    init(kind: UInt8) { self = kind == DataKind.forwardedRequest ? .current : .wireOne }
+
+    /// Whether its member heeds the ``ForwardedRequestOptions``.
+    var hasTerms: Bool { self == .current }
+
+    /// The answer in place of sending an order that the member would not understand; `nil` if it does.
+    ///
+    /// An order that `isInDoubt` gets ``ForwardedAnswer/inDoubt``.
+    func refusal(
+        of operation: KeyOperation, isInDoubt: Bool, by node: UInt16, in ownership: Ownership,
+        over rpc: borrowing PeerRPC
+    )
+        -> ForwardedAnswer?
+    {
+        if operation.labelling != .none && !rpc.member(node, of: ownership, supports: .labels)
+            || operation.needsCollections && !rpc.member(node, of: ownership, supports: .collections)
+            || operation.editsBits && !rpc.member(node, of: ownership, supports: .bitFields)
+            || operation.boundsCounter && !rpc.member(node, of: ownership, supports: .counterBounds)
+        {
+            return .decided(.failed(.needsUpgrade(members: ownership.nodes([node]))))
+        }
+        if operation.runsScript, !rpc.member(node, of: ownership, supports: .scripts) {
+            return isInDoubt ? .inDoubt : .decided(.decided(nil))
+        }
+        guard self == .wireOne else { return nil }
+        if case .read = operation { return .notPrimary }
+        return isInDoubt ? .inDoubt : nil
+    }
+
+    func kind(of operation: KeyOperation) -> UInt8 {
+        self == .current
+            ? DataKind.forwardedRequest : operation.isTransaction ? DataKind.transaction : DataKind.update
+    }
+
+    var answerKind: UInt8 { self == .current ? DataKind.forwardedAnswer : DataKind.updateAnswer }
+
+    var replicaQueryKind: UInt8 { self == .current ? DataKind.replicaQuery : DataKind.read }
+
+    func write(_ message: ForwardedMessage, into writer: inout WireWriter) {
+        if self == .current { writer.write(message) } else { writer.write(legacy: message) }
+    }
+
+    func write(_ answer: ForwardedAnswer, into writer: inout WireWriter) {
+        if self == .current { writer.write(answer) } else { writer.write(legacy: answer) }
+    }
+
+    func write(_ queryRequest: ReplicaQueryRequest, into writer: inout WireWriter) {
+        let key = queryRequest.key
+        if self == .current { writer.write(queryRequest) } else { writer.writeCountedBytes(key.span) }
+    }
+}

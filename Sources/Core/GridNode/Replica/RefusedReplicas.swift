@@ -1,0 +1,57 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridStore
+import GridVersioning
+
+/// Gets the copies back that this node has refused, because it was full and could not evict.
+///
+/// A slot with a refusal is incomplete (see ``SlotTable``), and counts as evicted from, so nobody sends the same again. Once there
+/// is room the refusals are forgotten, and anti-entropy brings what is missing. A slot is complete after a period without another.
+final class RefusedReplicas: Sendable {
+    /// Long enough for a check of anti-entropy, and for former owners to offer what they have kept.
+    private static let period = Duration.seconds(30)
+
+    private let state = Locked((refused: SlotSet(), reviewAt: Instant.zero))
+
+    func noteRefusal(in slot: KeySlot, of replica: Replica) {
+        state.withLock { state in
+            state.refused.insert(slot)
+            replica.slots.markIncomplete(slot)
+        }
+    }
+
+    func review(of replica: Replica, at now: Instant) {
+        guard replica.slots.incompleteCount > 0, Admission(of: replica.store).hasRoomForRefill else { return }
+        let refused: SlotSet? = state.withLock { state in
+            guard state.reviewAt <= now else { return nil }
+            state.reviewAt = now + Self.period
+            replica.slots.markComplete(except: state.refused)
+            return exchange(&state.refused, with: SlotSet())
+        }
+        guard let refused else { return }
+        for slot in refused.sorted { replica.store.forgetEvictions(in: slot) }
+        replica.ownership.suspect(refused)
+    }
+
+    /// Merges into a store that cannot evict everything.
+    @inline(never)
+    func merge(
+        _ key: Span<UInt8>, in slot: KeySlot, _ metadata: EntryMetadata, _ stored: Span<UInt8>,
+        refillsEvicted: Bool, into replica: Replica, at wall: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        let (store, isIncomplete) = (replica.store, replica.slots.isIncomplete(slot))
+        // The eviction of other keys must not cost one that is never evicted.
+        let isPinned = store.evictionScope == .expiringKeys && metadata.expiry == nil && !metadata.isTombstone
+        let outcome = try store.merge(
+            stored, forKey: key, in: slot, metadata: metadata,
+            refillsEvicted: refillsEvicted || isPinned && !isIncomplete, at: wall)
+        // It may be older than one that was refused, so it is not taken either; its sender has to know.
+        if isIncomplete, outcome == .superseded, metadata.isLive(at: wall),
+            store.metadata(forKey: key, in: slot) == nil, !store.isFlushed(metadata.version, ofKey: key)
+        {
+            throw .outOfMemory
+        }
+        return outcome
+    }
+}

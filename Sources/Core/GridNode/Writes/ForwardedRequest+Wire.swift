@@ -1,0 +1,231 @@
+import GridCollections
+import GridDeterminism
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// An order as it travels.
+///
+///     ┌─────────┬───────┬──────┬──────────┬─────────┬─────────────┬─────────┬─────────┬──────┬──────────┐
+///     │ concern │ flags │ hops │ deadline │ timeout │ passed over │ [doubt] │ [floor] │ kind │ decision │
+///     │ 1       │ 1     │ 1    │ 8        │ ms      │ counted, 4  │ 4 + 8   │ 12      │ 1    │          │
+///     └─────────┴───────┴──────┴──────────┴─────────┴─────────────┴─────────┴─────────┴──────┴──────────┘
+struct ForwardedMessage: Hashable, Sendable {
+    let operation: KeyOperation
+    let concern: WriteConcern
+    let options: ForwardedRequestOptions
+    /// For how long the sender still waits.
+    let timeout: Duration
+}
+
+/// The numbers are part of the protocol.
+private enum ForwardingTag {
+    static let insists: UInt8 = 1
+    static let wantsCopies: UInt8 = 2
+    static let wantsInvalidation: UInt8 = 4
+    static let hasDoubt: UInt8 = 8
+    static let watches: UInt8 = 16
+    static let awaitsChange: UInt8 = 32
+    static let takesDeltas: UInt8 = 64
+    static let hasNearFloor: UInt8 = 128
+
+    static let deltaCopy: UInt8 = 2
+
+    static let update: UInt8 = 0
+    static let transaction: UInt8 = 1
+    static let read: UInt8 = 2
+    static let thoroughRead: UInt8 = 3
+    static let lockingTransaction: UInt8 = 40
+    static let script: UInt8 = 41
+
+    static let decided: UInt8 = 0
+    static let found: UInt8 = 1
+    static let missing: UInt8 = 2
+    static let again: UInt8 = 3
+    static let notPrimary: UInt8 = 4
+    static let inDoubt: UInt8 = 5
+    static let unsettled: UInt8 = 6
+    static let watched: UInt8 = 7
+    static let part: UInt8 = 8
+}
+
+extension WireWriter {
+    mutating func write(_ message: ForwardedMessage) {
+        let options = message.options
+        var flags: UInt8 = options.doubt == nil ? 0 : ForwardingTag.hasDoubt
+        if options.insists { flags |= ForwardingTag.insists }
+        if options.wantsCopies { flags |= ForwardingTag.wantsCopies }
+        if options.wantsInvalidation { flags |= ForwardingTag.wantsInvalidation }
+        if options.watches { flags |= ForwardingTag.watches }
+        if options.awaitsChange { flags |= ForwardingTag.awaitsChange }
+        if options.takesDeltas { flags |= ForwardingTag.takesDeltas }
+        if options.nearFloor != nil { flags |= ForwardingTag.hasNearFloor }
+        write(message.concern.rawValue)
+        write(flags)
+        write(options.hopCount)
+        write(options.deadline.packed)
+        writeVariableInteger(message.timeout.wholeMilliseconds)
+        writeCount(options.passedOver.count)
+        for member in options.passedOver { write(member.rawValue) }
+        if let doubt = options.doubt {
+            write(doubt.suspect.rawValue)
+            write(doubt.since.packed)
+        }
+        if let floor = options.nearFloor { write(floor) }
+        switch message.operation {
+        case .update(let update):
+            write(ForwardingTag.update)
+            write(update)
+        case .transaction(let transaction):
+            if let script = transaction.script {
+                write(ForwardingTag.script)
+                writeCountedBytes(script.span)
+            } else if let locking = transaction.locking {
+                write(ForwardingTag.lockingTransaction)
+                write(locking)
+            } else {
+                write(ForwardingTag.transaction)
+            }
+            write(transaction)
+        case .read(let key, let isThorough):
+            write(isThorough ? ForwardingTag.thoroughRead : ForwardingTag.read)
+            writeCountedBytes(key.span)
+            if !options.part.isWhole { write(options.part) }
+        }
+    }
+
+    mutating func write(_ answer: ForwardedAnswer) {
+        switch answer {
+        case .decided(let answer, let copies):
+            write(ForwardingTag.decided)
+            write(UpdateAnswer.decided(answer))
+            writeCount(copies.count)
+            for copy in copies {
+                let stored = copy.bytes ?? []
+                writeCount(copy.step)
+                write(copy.delta != nil ? ForwardingTag.deltaCopy : copy.bytes == nil ? 0 : 1)
+                if let delta = copy.delta {
+                    write(delta)
+                } else {
+                    writeStoredForm(metadata: copy.metadata, stored: stored.span)
+                }
+            }
+        case .read(let form, let marks, let absentSince?, _):
+            write(ForwardingTag.watched)
+            write(absentSince.packed)
+            write(ForwardedAnswer.read(form, marks: marks))
+        case .read(let form?, let marks, nil, let wholeByteCount):
+            write(wholeByteCount == nil ? ForwardingTag.found : ForwardingTag.part)
+            if let wholeByteCount { writeCount(wholeByteCount) }
+            writeStoredForm(metadata: form.metadata, stored: form.bytes.span)
+            write(marks: marks)
+        case .read(nil, _, nil, _): write(ForwardingTag.missing)
+        case .again: write(ForwardingTag.again)
+        case .notPrimary: write(ForwardingTag.notPrimary)
+        case .inDoubt: write(ForwardingTag.inDoubt)
+        case .unsettled: write(ForwardingTag.unsettled)
+        }
+    }
+}
+
+extension WireReader {
+    /// How many owners an order may have passed over.
+    private static var maximumPassedOverCount: Int { 64 }
+
+    @_lifetime(self: copy self)
+    mutating func readForwardedMessage() throws(WireError) -> ForwardedMessage {
+        let concern = WriteConcern(rawValue: try readUInt8()) ?? .one
+        let flags = try readUInt8()
+        var options = ForwardedRequestOptions()
+        options.insists = flags & ForwardingTag.insists != 0
+        options.wantsCopies = flags & ForwardingTag.wantsCopies != 0
+        options.wantsInvalidation = flags & ForwardingTag.wantsInvalidation != 0
+        options.watches = flags & ForwardingTag.watches != 0
+        options.awaitsChange = flags & ForwardingTag.awaitsChange != 0
+        options.takesDeltas = flags & ForwardingTag.takesDeltas != 0
+        options.hopCount = try readUInt8()
+        options.deadline = HybridTimestamp(packed: try readUInt64())
+        let timeout = Duration.milliseconds(try readCount(of: "timeout", maximum: Int(UInt32.max)))
+        for _ in 0..<(try readCount(of: "owners passed over", maximum: Self.maximumPassedOverCount)) {
+            options.passedOver.append(OriginTag(rawValue: try readUInt32()))
+        }
+        if flags & ForwardingTag.hasDoubt != 0 {
+            options.doubt = ForwardedRequestOptions.Doubt(
+                suspect: OriginTag(rawValue: try readUInt32()),
+                since: HybridTimestamp(packed: try readUInt64()))
+        }
+        if flags & ForwardingTag.hasNearFloor != 0 { options.nearFloor = try readVersion() }
+        let operation = try readKeyOperation()
+        if operation.isPlainRead, remainingByteCount > 0 { options.part = try readValuePart() }
+        return ForwardedMessage(operation: operation, concern: concern, options: options, timeout: timeout)
+    }
+
+    @_lifetime(self: copy self)
+    mutating func readForwardedAnswer() throws(WireError) -> ForwardedAnswer {
+        let tag = try readUInt8()
+        switch tag {
+        case ForwardingTag.decided:
+            guard case .decided(let answer) = try readUpdateAnswer() else { return .notPrimary }
+            var copies: [OrderedCopy] = []
+            for _ in 0..<(try readCount(of: "copies", maximum: SlotTransaction.maximumStepCount)) {
+                let step = try readCount(of: "step", maximum: SlotTransaction.maximumStepCount)
+                copies.append(try readCopy(ofStep: step))
+            }
+            return .decided(answer, copies: copies)
+        case ForwardingTag.found, ForwardingTag.missing: return try readEntry(tag: tag, absentSince: nil)
+        case ForwardingTag.part:
+            let byteCount = try readCount(of: "value", maximum: Int(UInt32.max))
+            return .read(try readStoredForm(), marks: try readMarks(), wholeByteCount: byteCount)
+        case ForwardingTag.watched:
+            let stamp = HybridTimestamp(packed: try readUInt64())
+            return try readEntry(tag: try readUInt8(), absentSince: stamp)
+        case ForwardingTag.again: return .again
+        case ForwardingTag.notPrimary: return .notPrimary
+        case ForwardingTag.inDoubt: return .inDoubt
+        case ForwardingTag.unsettled: return .unsettled
+        default: throw .invalidValue(field: "order answer", value: UInt64(tag))
+        }
+    }
+
+    @_lifetime(self: copy self)
+    private mutating func readCopy(ofStep step: Int) throws(WireError) -> OrderedCopy {
+        let tag = try readUInt8()
+        guard tag != ForwardingTag.deltaCopy else {
+            let delta = try readDelta()
+            return OrderedCopy(step: step, metadata: delta.metadata, bytes: nil, delta: delta)
+        }
+        let form = try readStoredForm()
+        return OrderedCopy(step: step, metadata: form.metadata, bytes: tag == 1 ? form.bytes : nil)
+    }
+
+    @_lifetime(self: copy self)
+    private mutating func readEntry(tag: UInt8, absentSince: HybridTimestamp?) throws(WireError)
+        -> ForwardedAnswer
+    {
+        switch tag {
+        case ForwardingTag.found:
+            .read(try readStoredForm(), marks: try readMarks(), absentSince: absentSince)
+        case ForwardingTag.missing: .read(nil, marks: [], absentSince: absentSince)
+        default: throw .invalidValue(field: "order answer", value: UInt64(tag))
+        }
+    }
+
+    @_lifetime(self: copy self)
+    private mutating func readKeyOperation() throws(WireError) -> KeyOperation {
+        let tag = try readUInt8()
+        switch tag {
+        case ForwardingTag.update: return .update(try readEntryUpdate())
+        case ForwardingTag.transaction: return .transaction(try readSlotTransaction())
+        case ForwardingTag.lockingTransaction:
+            let locking = try readLocking()
+            return .transaction(try readSlotTransaction(locking: locking))
+        case ForwardingTag.script:
+            let script = [UInt8](copying: try readCountedBytes("script", maximum: Int(UInt32.max)))
+            return .transaction(try readSlotTransaction(script: script))
+        case ForwardingTag.read, ForwardingTag.thoroughRead:
+            return .read(key: try readKey(), isThorough: tag == ForwardingTag.thoroughRead)
+        default: throw .invalidValue(field: "decision", value: UInt64(tag))
+        }
+    }
+}

@@ -1,0 +1,248 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// Decides changes against the entries that this node holds, once it may, and says what the entry node gets of them.
+struct ForwardedRequestExecutor: Sendable {
+    /// A write that was decided here, and has yet to be replicated.
+    struct DecidedWrite: Sendable {
+        /// The step of the transaction that made it; 0 for an update.
+        let step: Int
+        let key: [UInt8]
+        let write: Replica.AcceptedWrite
+    }
+
+    /// How an update or a transaction was decided here.
+    struct Applied: Sendable {
+        let answer: CacheAnswer
+        /// In the order in which they were made.
+        let writes: [DecidedWrite]
+    }
+
+    /// What came of trying to decide an order here.
+    enum Outcome: Sendable {
+        case made(Applied)
+        case read(ForwardedAnswer)
+        /// Other members have to be asked first.
+        case needs(ReplicaQuery.Reason)
+        /// Nothing was done.
+        case refused(ForwardedAnswer)
+        /// Nothing was done, because a transaction over several primaries has locked a key.
+        case locked
+
+        fileprivate init(_ obstacle: ExecutionGuard.Obstacle) {
+            switch obstacle {
+            case .again: self = .refused(.again)
+            case .inDoubt: self = .refused(.inDoubt)
+            case .locked: self = .locked
+            case .unconfirmed: self = .needs(.takeover)
+            case .evicted: self = .needs(.eviction)
+            }
+        }
+
+        fileprivate static var busy: Outcome {
+            .made(Applied(answer: SlotTransaction.busyAnswer, writes: []))
+        }
+    }
+
+    private let replica: Replica
+    private var store: ShardedStore { replica.store }
+    private var primaryState: PrimaryState { replica.primaryState }
+
+    /// How long a lock lasts: so much shorter than the write timeout that a change which waits for it still succeeds.
+    private let lockTime: Duration
+    private let writeTimeout: Duration
+
+    init(replica: Replica, writeTimeout: Duration = DataPlaneConfiguration().writeTimeout) {
+        self.replica = replica
+        self.writeTimeout = writeTimeout
+        lockTime = PlantedDefect.endlessLock.isPlanted ? .seconds(3_600) : writeTimeout * 2 / 3
+    }
+
+    /// Decides an order if this node is sure of its copy, or has just polled the witnesses.
+    func execute(
+        _ forwarded: borrowing ForwardedRequest, after findings: ReplicaQuery.Findings?, at now: Moment
+    )
+        throws(OperationFailure) -> Outcome
+    {
+        var findings = findings
+        if PlantedDefect.hastyTakeover.isPlanted, findings == nil,
+            !primaryState.confirmed.contains(forwarded.slot)
+        {
+            findings = ReplicaQuery.Findings(ownership: replica.ownership)
+        }
+        guard case .transaction(let transaction) = forwarded.operation, let locking = transaction.locking
+        else {
+            return try executeUnlessLocked(forwarded, after: findings, at: now)
+        }
+        guard !primaryState.hasResigned else { return .refused(.notPrimary) }
+        let (locks, keys) = (replica.locks, transaction.keys + locking.keys)
+        var outcome = Outcome.made(
+            Applied(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
+        let takesLocks = locking.act == .attempt || locking.act == .wait
+        // The former primary may have granted the lock, and a second one here would hold up the commit of its holder.
+        if takesLocks, findings == nil, !transaction.slots.allSatisfy(primaryState.confirmed.contains) {
+            return .needs(.takeover)
+        }
+        // A waiter renews its lock with its next attempt. Those of a crashed coordinator must not add up their times.
+        let end = (locking.act == .wait ? forwarded.beganAt : now.instant) + lockTime
+        if takesLocks,
+            !locks.take(
+                keys, for: locking.holder, waitingSince: forwarded.beganAt, until: end, at: now.instant)
+        {
+            return locking.act == .wait ? .locked : .busy
+        }
+        if locking.act != .release { outcome = try executeUnlessLocked(forwarded, after: findings, at: now) }
+        guard case .made(let applied) = outcome else { return outcome }
+        // Without its locks a read may have seen a later transaction than those at the other primaries.
+        if locking.mayDecline, !transaction.isUpdate,
+            !locks.areUndisturbed(transaction.keys, for: locking.holder)
+        {
+            outcome = .busy
+        }
+        if locking.releasesKeys || takesLocks && applied.answer == .decided(nil) {
+            locks.release(keys, of: locking.holder, at: now.instant)
+        }
+        return outcome
+    }
+
+    private func executeUnlessLocked(
+        _ forwarded: borrowing ForwardedRequest, after findings: ReplicaQuery.Findings?, at now: Moment
+    )
+        throws(OperationFailure) -> Outcome
+    {
+        guard !primaryState.hasResigned else { return .refused(.notPrimary) }
+        if forwarded.options.deadline.packed != .max { _ = replica.clock.stamp(at: now.wall) }
+        var executionGuard = ExecutionGuard(
+            isOrdered: forwarded.options.nearFloor == nil, deadline: forwarded.options.deadline,
+            now: now.instant,
+            lockHolder: forwarded.operation.locking?.holder ?? 0)
+        let earlierAttempt = EarlierAttempt(of: forwarded, at: replica)
+        if findings != nil || earlierAttempt != nil {
+            executionGuard.recovery = .init(
+                findings, earlierAttempt, at: now.wall, writeTimeout: writeTimeout)
+        }
+        // Asked once without the lock, so that no value is compressed in vain.
+        if let obstacle = executionGuard.obstacle(
+            to: forwarded.operation.access, ofKeys: forwarded.operation.keys, at: replica)
+        {
+            return Outcome(obstacle)
+        }
+        switch forwarded.operation {
+        case .update(let update):
+            if !executionGuard.isOrdered, !update.isRead { replica.recentWrites.noteUnordered(at: now.wall) }
+            return try decide(update, at: now.wall, executionGuard)
+        case .transaction(let transaction):
+            let isValidated =
+                transaction.locking.map {
+                    $0.act == .commit && replica.locks.holdsAll(of: $0.keys, for: $0.holder, at: now.instant)
+                } ?? false
+            let limit =
+                forwarded.isForUser
+                ? SlotTransaction.maximumAnswerByteCount : store.configuration.maximumValueByteCount
+            let executor = TransactionExecutor(
+                replica: replica, executionGuard: executionGuard, wall: now.wall,
+                maximumAnswerByteCount: limit)
+            switch try executor.execute(transaction, isValidated: isValidated) {
+            case .failure(let obstacle): return Outcome(obstacle)
+            case .success(let outcome):
+                let writes = outcome.writes.map { made in
+                    let key = transaction.steps[made.step].key
+                    return write(
+                        of: key, in: KeySlot(of: key.span), made.version, made.delta, step: made.step)
+                }
+                return .made(Applied(answer: .decided(outcome.answers), writes: writes))
+            }
+        case .read(let key, let isThorough):
+            let absentSince =
+                forwarded.options.watches ? watchAbsence(of: key, in: forwarded.slot, at: now.wall) : nil
+            let marks = replica.historyCheck.marks
+            var (form, wholeByteCount) = (StoredForm?.none, Int?.none)
+            let result = Executor(replica).read(
+                key.span, store.fingerprint(of: key.span),
+                from: isThorough ? .ordered : executionGuard.isOrdered ? .primary : .owners(.one),
+                part: forwarded.options.part, executionGuard,
+                at: now.wall
+            ) { (form, wholeByteCount) = (StoredForm(metadata: $0, copying: $1), $2) }
+            if case .obstructed(let obstacle) = result { return Outcome(obstacle) }
+            guard result != .unsettled else { return .read(.unsettled) }
+            // Another thread may have removed or written the key between the two looks.
+            let isLive = form?.metadata.isLive(at: now.wall) == true
+            if forwarded.options.watches, absentSince == nil, !isLive { return .refused(.again) }
+            let isOld = form.map { replica.historyCheck.isOld($0.metadata.version, at: now.wall) } ?? false
+            return .read(
+                .read(
+                    form, marks: isOld ? marks : [], absentSince: isLive ? nil : absentSince,
+                    wholeByteCount: wholeByteCount))
+        }
+    }
+
+    /// The stamp of the key's absence; `nil` when it has a live entry, whose version serves instead.
+    private func watchAbsence(of key: [UInt8], in slot: KeySlot, at wall: WallTime) -> HybridTimestamp? {
+        guard store.metadata(forKey: key.span, in: slot)?.isLive(at: wall) != true else { return nil }
+        replica.audience.join()
+        return replica.watchedAbsences.watch(key, in: slot, now: replica.clock.stamp(at: wall))
+    }
+
+    /// The entries that a decision has made, as far as they fit into one answer; of the others the entry node drops what is older.
+    func copies(of applied: Applied, for forwarded: borrowing ForwardedRequest) -> [OrderedCopy] {
+        let (operation, takesDeltas) = (forwarded.operation, forwarded.options.takesDeltas)
+        var room = 2 * store.configuration.maximumValueByteCount - applied.answer.valueByteCount
+        var copiedKeys = OrderedKeyMap<Bool>()
+        // The first change of a key brings all that follow.
+        return applied.writes.filter { copiedKeys.insert(true, forKey: $0.key) }.map { made in
+            var copy = OrderedCopy(
+                step: made.step, metadata: .tombstone(version: made.write.version), bytes: [])
+            EntryNodeCopy.visit(
+                made.write.version, made.write.delta, ofKey: made.key.span, in: made.write.slot,
+                isOperand: operation.update(atStep: made.step)?.rule.stores == true, takesDeltas: takesDeltas,
+                room: room, from: store
+            ) { form, metadata, stored in
+                switch form {
+                case .asSent:
+                    copy = OrderedCopy(step: made.step, metadata: metadata, bytes: nil)
+                case .whole:
+                    room -= stored.count
+                    copy = OrderedCopy(step: made.step, metadata: metadata, bytes: [UInt8](copying: stored))
+                case .delta(let delta):
+                    room -= delta.pieces.byteCount
+                    copy = OrderedCopy(step: made.step, metadata: metadata, bytes: nil, delta: delta)
+                }
+            }
+            return copy
+        }
+    }
+
+    // MARK: Deciding
+
+    private func decide(_ update: EntryUpdate, at wall: WallTime, _ executionGuard: ExecutionGuard)
+        throws(OperationFailure)
+        -> Outcome
+    {
+        let (key, operand, executor) = (update.key, update.operand, Executor(replica))
+        let fingerprint = store.fingerprint(of: key.span)
+        var decision = executor.decision(update.rule, at: wall)
+        if let obstacle = try executor.apply(
+            &decision, operand: operand.span, forKey: key.span, fingerprint, executionGuard)
+        {
+            return Outcome(obstacle)
+        }
+        let writes = decision.written.map {
+            [write(of: key, in: fingerprint.slot, $0, decision.delta, step: 0)]
+        }
+        return .made(Applied(answer: .updated(decision.result), writes: writes ?? []))
+    }
+
+    private func write(
+        of key: [UInt8], in slot: KeySlot, _ version: Version, _ delta: PriorVersion?, step: Int
+    )
+        -> DecidedWrite
+    {
+        var write = replica.acceptedWrite(ofKey: key.span, version: version, in: slot, carried: nil)
+        write.delta = delta
+        return DecidedWrite(step: step, key: key, write: write)
+    }
+}

@@ -1,0 +1,444 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Asks other members what they hold of the keys of an order, before this node decides it without being sure of its own copy.
+///
+/// The newest entries are merged here, and the answers bring the clocks of the witnesses, so the decision sees and follows every change
+/// that they know of.
+///
+/// Of a large entry the witnesses tell only the version. The order then *fetches* it from one of them, in a poll that decides nothing,
+/// and begins again. Other orders for the key wait meanwhile, or each of them would be sent the entry by every witness.
+struct ReplicaQuery: ~Copyable {
+    typealias Key = GenerationalTable<Poll>.Key
+
+    /// Why the members are asked.
+    enum Reason: Hashable, Sendable {
+        /// The primary lacks an entry that it may have evicted.
+        case eviction
+        /// The owners of the slot have changed; see ``PrimaryState``.
+        case takeover
+        /// The primary is out of reach.
+        case standIn
+        /// A member has given this answer, and the new entries did not come with it.
+        case copying(CacheAnswer)
+
+        fileprivate var heedsVetoes: Bool { if case .copying = self { false } else { true } }
+    }
+
+    /// What a decision needs to know of a poll.
+    struct Findings: Sendable {
+        let ownership: Ownership
+        /// Former owners that still hold a key: they are sent its change, so that they never hand an outdated value back.
+        var holders: [(key: [UInt8], node: UInt16)] = []
+        /// The keys with entries that may be borrowed, which another order can give up before the decision.
+        var expectedKeys: [[UInt8]] = []
+    }
+
+    struct Poll: Sendable {
+        let forwarded: ForwardedRequest
+        let reason: Reason
+        let queryRequests: [ReplicaQueryRequest]
+        /// Whether it asks for large entries as a whole.
+        let isFetch: Bool
+        let beganAt: Instant
+        let stamp: HybridTimestamp
+        let historyCheckRevision: UInt32
+        var round: PeerRound
+        var findings: Findings
+        /// For each inquiry.
+        var queryResults: [ReplicaQueryResults]
+        /// Whether anybody who answered would know of an entry.
+        var isSynced: Bool
+        var tally: TakeoverTally
+    }
+
+    /// How soon a witness is looked at again that could not be asked yet.
+    private static let pause = Duration.milliseconds(1)
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var polls = GenerationalTable<Poll>()
+    private var timetable = Timetable<Key>()
+    private var fetches: [Key] = []
+    /// How the orders go on that wait for a fetch, or for replication.
+    private var postponed = Timetable<ForwardingStep>()
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+    }
+
+    var count: Int { polls.count + postponed.count }
+
+    var nextDeadline: Instant { min(timetable.next, postponed.next) }
+
+    /// Begins a poll; `source` is the only member to be asked.
+    mutating func begin(
+        _ forwarded: ForwardedRequest, because reason: Reason, source: NodeID? = nil, isFetch: Bool = false,
+        over rpc: inout PeerRPC, at now: Moment
+    ) -> ForwardingStep? {
+        if case .copying(let answer) = reason, let source, !isFetch,
+            let hasArrived = AnswerAdoption(replica: replica).holdsLargeString(
+                of: forwarded.operation, asNewAs: answer)
+        {
+            guard !hasArrived else { return .answer(forwarded, .decided(answer)) }
+            // Replication brings the changes in between, which cost far less than the value.
+            if now.instant < min(forwarded.beganAt + configuration.patience, forwarded.endsAt) {
+                postponed.add(.fetchCopies(forwarded, answer, from: source), at: now.instant + Self.pause)
+                return nil
+            }
+        }
+        if !fetches.isEmpty, now.instant < forwarded.endsAt, isFetching(anyOf: forwarded.operation.keys) {
+            var step = ForwardingStep.route(forwarded)
+            if case .copying(let answer) = reason, let source {
+                step = .fetchCopies(forwarded, answer, from: source)
+            }
+            postponed.add(step, at: now.instant + Self.pause * 4)
+            return nil
+        }
+        let ownership = replica.ownership
+        let stamp = replica.clock.stamp(at: now.wall)
+        let queryRequests = queryRequests(for: forwarded, reason, isBrief: !isFetch)
+        var nodes =
+            source.map { [ownership.table.index(of: $0)].compactMap { $0 } }
+            ?? respondents(of: forwarded, reason, ownership)
+        if reason == .standIn, !isFetch, let primary = ownership.ordering.primary(of: forwarded.slot) {
+            // It is not waited for once more, but hears of this when it is back.
+            nodes.removeAll { $0 == primary }
+            if rpc.member(primary, of: ownership, supports: .ordering) {
+                rpc.tell(ownership.addresses[Int(primary)], kind: DataKind.replicaQuery, at: now) {
+                    $0.write(ReplicaQueryRequest(key: forwarded.operation.key, isOfStandIn: true))
+                }
+            }
+        }
+        let key = polls.insert(
+            Poll(
+                forwarded: forwarded, reason: reason, queryRequests: queryRequests, isFetch: isFetch,
+                beganAt: now.instant,
+                stamp: stamp,
+                historyCheckRevision: replica.historyCheck.revision,
+                round: PeerRound(asking: nodes, in: ownership), findings: Findings(ownership: ownership),
+                queryResults: queryRequests.map { queryResults(for: $0, reason) },
+                isSynced: forwarded.slots.allSatisfy(replica.isSynced),
+                tally: TakeoverTally(ownership, respondentCount: nodes.count)))
+        if isFetch { fetches.append(key) }
+        return advance(key, over: &rpc, at: now)
+    }
+
+    /// A witness has answered an inquiry; `testimony` is `nil` when it cannot.
+    mutating func receive(
+        _ queryResponse: ReplicaQueryResponse?, from node: UInt16, about index: Int, for key: Key,
+        over rpc: inout PeerRPC,
+        at now: Moment
+    ) -> ForwardingStep? {
+        let historyCheck = replica.historyCheck
+        let isOver = polls.update(key) { poll in
+            guard let queryResponse else {
+                poll.round.giveUp(node, over: &rpc)
+                return poll.round.isOver
+            }
+            poll.round.noteAnswer(from: node, over: rpc)
+            poll.tally.add(queryResponse, of: node)
+            if queryResponse.isSynced { poll.isSynced = true }
+            let (queryRequest, ownership) = (poll.queryRequests[index], poll.round.ownership)
+            let slot = KeySlot(of: queryRequest.key.span)
+            if queryResponse.holdsKey, !ownership.table.owns(node, slot) {
+                poll.findings.holders.append((queryRequest.key, node))
+            }
+            if poll.reason.heedsVetoes {
+                let known = queryResponse.vetoesKnown ? queryRequest.known?.timestamp.packed : nil
+                poll.queryResults[index].add(veto: max(queryResponse.veto, known ?? 0))
+            }
+            if let version = queryResponse.entry?.metadata.version ?? queryResponse.withheld,
+                queryResponse.marks.isEmpty || historyCheck.trusts(queryResponse.marks)
+            {
+                let isOfOwner = ownership.table.owns(node, slot) || ownership.ordering.owns(node, slot)
+                poll.queryResults[index].add(
+                    .init(node: node, isOfOwner: isOfOwner, version: version, entry: queryResponse.entry))
+            }
+            return poll.round.isOver
+        }
+        return isOver == true ? conclude(key, over: &rpc, at: now) : nil
+    }
+
+    /// Tells the witnesses when a transaction has ended here: one of them may have granted its locks.
+    func releaseFormerLocks(of forwarded: ForwardedRequest, over rpc: inout PeerRPC, at now: Moment) {
+        guard let locking = forwarded.operation.locking, locking.releasesKeys,
+            !replica.primaryState.confirmed.contains(forwarded.slot)
+        else { return }
+        let ownership = replica.ownership
+        let keys = locking.act == .commit ? locking.keys.filter { !$0.isEmpty } : forwarded.operation.keys
+        for node in respondents(of: forwarded, .takeover, ownership)
+        where rpc.member(node, of: ownership, supports: .ordering) {
+            for key in keys {
+                rpc.tell(ownership.addresses[Int(node)], kind: DataKind.replicaQuery, at: now) {
+                    $0.write(ReplicaQueryRequest(key: key, lockHolder: locking.holder, releasesLock: true))
+                }
+            }
+        }
+    }
+
+    /// Does one thing that is due; returns `false` when there is none.
+    mutating func takeDue(into step: inout ForwardingStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
+        guard let key = timetable.takeDue(at: now.instant) else {
+            step = postponed.takeDue(at: now.instant)
+            return step != nil
+        }
+        step = advance(key, over: &rpc, at: now)
+        return true
+    }
+
+    // MARK: Asking
+
+    private mutating func isFetching(anyOf keys: [[UInt8]]) -> Bool {
+        fetches.removeAll { [polls] in !polls.contains($0) }
+        return fetches.contains {
+            polls.read($0) { $0.queryRequests.contains { keys.contains($0.key) } } == true
+        }
+    }
+
+    private func queryRequests(for forwarded: ForwardedRequest, _ reason: Reason, isBrief: Bool)
+        -> [ReplicaQueryRequest]
+    {
+        let sorted = (reason == .eviction ? forwarded.operation.consultedKeys : forwarded.operation.keys)
+            .sorted {
+                $0.lexicographicallyPrecedes($1)
+            }
+        let wantsEntries = if case .copying = reason { true } else { !forwarded.operation.isBlind }
+        return sorted.indices.filter { $0 == 0 || sorted[$0] != sorted[$0 - 1] }.map { index in
+            let key = sorted[index]
+            return ReplicaQueryRequest(
+                key: key, wantsEntry: wantsEntries,
+                known: replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version,
+                wantsWatermark: reason == .takeover,
+                isOfLockHolder: forwarded.operation.locking?.takesSteps == true,
+                isBrief: isBrief && wantsEntries, lockHolder: forwarded.operation.locking?.holder)
+        }
+    }
+
+    /// This node's own veto is taken before the witnesses are asked: a change that it has evicted may reach them after their answer.
+    private func queryResults(for queryRequest: ReplicaQueryRequest, _ reason: Reason) -> ReplicaQueryResults
+    {
+        guard queryRequest.wantsEntry, queryRequest.known == nil, reason.heedsVetoes else {
+            return ReplicaQueryResults(known: queryRequest.known, veto: 0)
+        }
+        let veto = Vetoes(replica: replica).veto(
+            ofKey: queryRequest.key, in: KeySlot(of: queryRequest.key.span),
+            asksOwnersOnly: reason == .eviction)
+        return ReplicaQueryResults(known: nil, veto: veto)
+    }
+
+    private func respondents(of forwarded: ForwardedRequest, _ reason: Reason, _ ownership: Ownership)
+        -> [UInt16]
+    {
+        forwarded.slots.reduce(into: []) { nodes, slot in
+            let areOwnersEnough =
+                reason == .eviction
+                || reason == .standIn && replica.isSynced(slot) && !replica.isPlacementDue
+            let respondents = ownership.respondents(
+                of: slot, limit: areOwnersEnough ? 0 : configuration.maximumBystanderCount)
+            nodes += respondents.filter { !nodes.contains($0) }
+        }
+    }
+
+    private mutating func advance(_ key: Key, over rpc: inout PeerRPC, at now: Moment) -> ForwardingStep? {
+        guard var poll = polls[key] else { return nil }
+        let (ownership, queryRequests, trace) = (
+            poll.round.ownership, poll.queryRequests, poll.forwarded.trace
+        )
+        guard now.instant < poll.forwarded.endsAt else {
+            let silent = ownership.nodes(poll.round.waitingNodes)
+            poll.round.giveUp(over: &rpc)
+            polls.remove(key)
+            if case .copying(let answer) = poll.reason { return .answer(poll.forwarded, .decided(answer)) }
+            return .answer(poll.forwarded, .timedOut(silent: silent))
+        }
+        let age = now.instant.elapsed(since: poll.beganAt)
+        poll.round.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now) { node, rpc in
+            Self.ask(queryRequests, of: node, in: ownership, for: key, tracedBy: trace, over: &rpc, at: now)
+        }
+        polls[key] = poll
+        guard !poll.round.isOver else { return conclude(key, over: &rpc, at: now) }
+        let delay = poll.round.hasUnasked ? Self.pause : configuration.probeDelay / 2
+        timetable.add(key, at: min(now.instant + delay, poll.forwarded.endsAt))
+        return nil
+    }
+
+    /// Returns `nil`, and waits for nothing, when the connection has no room for all inquiries.
+    private static func ask(
+        _ queryRequests: [ReplicaQueryRequest], of node: UInt16, in ownership: Ownership, for key: Key,
+        tracedBy trace: TraceContext?, over rpc: inout PeerRPC, at now: Moment
+    ) -> [PeerRequest.Key]? {
+        let dialect = ForwardingDialect(of: node, in: ownership, over: rpc)
+        var requests: [PeerRequest.Key] = []
+        for (index, queryRequest) in queryRequests.enumerated() {
+            let request = rpc.ask(
+                ownership.addresses[Int(node)], kind: dialect.replicaQueryKind,
+                purpose: .write(.queryRequest(key, node: node, index: index)), tracedBy: trace, at: now
+            ) { dialect.write(queryRequest, into: &$0) }
+            guard let request else {
+                for request in requests { rpc.take(request) }
+                return nil
+            }
+            requests.append(request)
+        }
+        return requests
+    }
+
+    // MARK: Concluding
+
+    private mutating func conclude(_ key: Key, over rpc: inout PeerRPC, at now: Moment)
+        -> ForwardingStep?
+    {
+        guard var poll = polls.remove(key) else { return nil }
+        timetable.skip { [polls] in !polls.contains($0) }
+        let ownership = poll.round.ownership
+        var forwarded = poll.forwarded
+        if poll.reason == .takeover || poll.reason == .standIn, !poll.isFetch, !forwarded.options.insists,
+            let dispute = poll.tally.dispute
+        {
+            rpc.effects.dissenter = ownership.addresses[Int(dispute.node)]
+            guard dispute.isConfirmed, ownership === replica.ownership else {
+                return .retry(forwarded, after: .notPrimary)
+            }
+            return .route(forwarded, rival: dispute.node)
+        }
+        for (index, queryRequest) in poll.queryRequests.enumerated() where poll.reason.heedsVetoes {
+            poll.queryResults[index].vetoFormerOwners(in: KeySlot(of: queryRequest.key.span), at: replica)
+        }
+        guard !discardOutdated(in: poll, over: &rpc, at: now) else { return .retry(forwarded, after: .again) }
+        let isCurrent: Bool
+        do throws(OperationFailure) {
+            isCurrent = try mergeEntries(of: poll, for: &forwarded, at: now.wall)
+        } catch {
+            return .answer(forwarded, .decided(.failed(error)))
+        }
+        if let source = holderOfWithheld(in: poll) {
+            return begin(forwarded, because: poll.reason, source: source, isFetch: true, over: &rpc, at: now)
+        }
+        if case .copying(let answer) = poll.reason { return .answer(forwarded, .decided(answer)) }
+        guard !poll.isFetch else { return .retry(forwarded, after: .again) }
+        // After a stall the others have closed their connections, and they alone know what has happened meanwhile.
+        let isHasty =
+            !poll.round.missed.isEmpty && !forwarded.operation.isBlind
+            && replica.stalls.isRecovering(at: now.wall)
+        guard isCurrent, !isHasty else { return .retry(forwarded, after: .again) }
+        let lacksEntry = zip(poll.queryRequests, poll.queryResults).contains {
+            $0.wantsEntry && $0.known == nil && $1.newest?.entry == nil
+        }
+        if lacksEntry, !poll.isSynced, !poll.round.missed.isEmpty, poll.reason != .eviction {
+            let missed = ownership.nodes(poll.round.missed)
+            // The others close their connections to a member that has said good-bye.
+            if replica.primaryState.hasResigned { return .retry(forwarded, after: .notPrimary) }
+            if replica.completeness.haveLeft(missed) { return .retry(forwarded, after: .again) }
+            // An owner that does not answer is never a missing key.
+            let failure = OperationFailure.ownersUnreachable(answered: 0, required: 1, unreachable: missed)
+            return .answer(forwarded, .decided(.failed(failure)))
+        }
+        if poll.reason == .takeover, poll.round.missed.isEmpty {
+            poll.tally.confirm(forwarded.slots, at: replica)
+        }
+        var findings = poll.findings
+        findings.expectedKeys = zip(poll.queryRequests, poll.queryResults).filter {
+            replica.slots.isIncomplete(KeySlot(of: $0.key.span))
+                && ($1.newest?.entry?.metadata.isLive(at: now.wall) ?? ($0.known?.standsForLoss == false))
+        }.map(\.0.key)
+        return .decide(forwarded, after: findings)
+    }
+
+    /// Evicts the vetoed values here and at the witnesses; returns whether there were any, so that the poll has to be repeated.
+    ///
+    /// A member of wire 1.0 keeps its value, which is only ignored.
+    private func discardOutdated(in poll: Poll, over rpc: inout PeerRPC, at now: Moment) -> Bool {
+        let (ownership, store) = (poll.round.ownership, replica.store)
+        var hasDiscarded = false
+        for (queryRequest, queryResults) in zip(poll.queryRequests, poll.queryResults) {
+            let (key, slot) = (queryRequest.key, KeySlot(of: queryRequest.key.span))
+            if let known = queryResults.outdatedKnown,
+                store.metadata(forKey: key.span, in: slot)?.isTombstone == false
+            {
+                store.evict(key.span, upTo: known)
+                hasDiscarded = true
+            }
+            for copy in queryResults.outdated
+            where rpc.member(copy.node, of: ownership, supports: .discarding) {
+                let selection = SlotSelection([KeyVersion(copy.version, ofKey: key.span)])
+                rpc.tell(ownership.addresses[Int(copy.node)], kind: DataKind.discard, at: now) {
+                    $0.write([EntryRequest(slot: slot, selection: selection)])
+                }
+                hasDiscarded = true
+            }
+        }
+        return hasDiscarded
+    }
+
+    /// The witness with the newest of the large entries that this node still lacks.
+    private func holderOfWithheld(in poll: Poll) -> NodeID? {
+        let lacking = zip(poll.queryRequests, poll.queryResults).compactMap {
+            queryRequest, queryResults -> ReplicaQueryResults.Copy? in
+            guard let copy = queryResults.newest, copy.entry == nil else { return nil }
+            let key = queryRequest.key
+            let held = replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version
+            return held.map { $0 < copy.version } ?? true ? copy : nil
+        }
+        return lacking.max { $0.version < $1.version }.map {
+            poll.round.ownership.table.members[Int($0.node)].id
+        }
+    }
+
+    /// Returns `false` when an entry has left the store during the poll, which may have been newer than what the witnesses told.
+    private func mergeEntries(of poll: Poll, for forwarded: inout ForwardedRequest, at wall: WallTime)
+        throws(OperationFailure) -> Bool
+    {
+        let store = replica.store
+        for (queryRequest, queryResults) in zip(poll.queryRequests, poll.queryResults)
+        where queryRequest.wantsEntry {
+            let (slot, entry) = (KeySlot(of: queryRequest.key.span), queryResults.newest?.entry)
+            if store.metadata(forKey: queryRequest.key.span, in: slot) == nil,
+                queryRequest.known != nil || store.evictedStamp(in: slot) > poll.stamp.packed
+            {
+                return false
+            }
+            guard let entry,
+                replica.historyCheck.isCurrent(poll.historyCheckRevision)
+                    || !replica.historyCheck.isOld(entry.metadata.version, at: wall)
+            else { continue }
+            let receipt = replica.merge(
+                key: queryRequest.key.span, metadata: entry.metadata, stored: entry.bytes.span,
+                refillsEvicted: true, at: wall)
+            // A collection has changed here or there during the poll.
+            if receipt == .lacksBase || entry.isOutline { return false }
+            guard receipt == .refusedEntries, replica.slots.isIncomplete(slot),
+                entry.metadata.isLive(at: wall)
+            else { continue }
+            if case .copying = poll.reason { continue }
+            guard try borrow(entry, ofKey: queryRequest.key, for: &forwarded, at: wall) else { return false }
+        }
+        return true
+    }
+
+    /// Stores an entry that the full store has refused, or the order would find its key absent; returns `false` for a patch.
+    private func borrow(
+        _ entry: StoredForm, ofKey key: [UInt8], for forwarded: inout ForwardedRequest, at wall: WallTime
+    )
+        throws(OperationFailure) -> Bool
+    {
+        guard forwarded.operation.mayBorrow else { throw .outOfMemory }
+        forwarded.borrowed.append((key, entry.metadata.version))
+        do throws(StoreError) {
+            let outcome = try replica.store.merge(
+                entry.bytes.span, forKey: key.span, in: KeySlot(of: key.span), metadata: entry.metadata,
+                isAdmitted: true, at: wall)
+            return outcome != .lacksBase
+        } catch {
+            throw .outOfMemory
+        }
+    }
+}

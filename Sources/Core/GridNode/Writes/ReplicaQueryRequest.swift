@@ -1,0 +1,273 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// What a member that is about to decide asks a witness about one key.
+struct ReplicaQueryRequest: Hashable, Sendable {
+    let key: [UInt8]
+    /// Whether the entry is wanted, if it is newer than `known`.
+    var wantsEntry = false
+    /// The version that the asker holds.
+    var known: Version?
+    /// Whether the asker has become the primary, and wants to know when it can stop asking.
+    var wantsWatermark = false
+    /// Whether the asker decides in place of a silent primary.
+    var isOfStandIn = false
+    /// Whether the asker reads or commits for a transaction that may have locked the key at the witness.
+    var isOfLockHolder = false
+    /// Whether the version will do in place of a large entry.
+    var isBrief = false
+    /// The transaction on whose behalf it asks.
+    var lockHolder: UInt64?
+    /// Whether that transaction has ended.
+    var releasesLock = false
+}
+
+/// What a witness answers to an ``ReplicaQueryRequest``.
+struct ReplicaQueryResponse: Hashable, Sendable {
+    /// Whom the witness takes for the primary of the slot.
+    enum Primary: Hashable, Sendable {
+        /// The asker, or nobody.
+        case undisputed
+        /// Itself; it decides without asking when that `isConfirmed`.
+        case respondent(isConfirmed: Bool)
+        case other(NodeID)
+    }
+
+    /// Where the witness may hold entries of slots that it does not own, locks or vetoes.
+    enum Leftovers: UInt8, Hashable, Sendable {
+        case nowhere
+        case elsewhere
+        case inThisSlot
+    }
+
+    var primary = Primary.undisputed
+    var holdsKey = false
+    /// What it holds, if that is wanted and newer.
+    var entry: StoredForm?
+    /// The version of that, if the inquiry was brief and the entry is large.
+    var withheld: Version?
+    /// Those of its lineage, if the entry is old.
+    var marks: [PartitionHistory.Mark] = []
+    /// Whether it would know of an entry.
+    var isSynced = false
+    /// Its veto if it lacks the key; see ``Vetoes``.
+    var veto: UInt64 = 0
+    /// Whether that covers the version that the asker holds, which is all that members of 0.2.0 say and understand.
+    var vetoesKnown = false
+    var leftovers = Leftovers.nowhere
+    /// `nil` unless it was asked for.
+    var watermark: Watermark?
+}
+
+extension ReplicaQueryResponse {
+    /// Answers an inquiry of `asker`.
+    static func answering(
+        _ queryRequest: ReplicaQueryRequest, of asker: NodeID?, by replica: Replica, at now: Moment
+    )
+        -> ReplicaQueryResponse
+    {
+        let (slot, ownership) = (KeySlot(of: queryRequest.key.span), replica.ownership)
+        let (locks, wall, vetoes) = (replica.locks, now.wall, Vetoes(replica: replica))
+        var queryResponse = ReplicaQueryResponse(isSynced: replica.isSynced(slot))
+        // All of this before the store: see ``PrimaryState``.
+        if ownership.isPrimary(of: slot) {
+            if !replica.primaryState.hasResigned {
+                queryResponse.primary = .respondent(
+                    isConfirmed: replica.primaryState.confirmed.contains(slot))
+            }
+            if queryRequest.isOfStandIn {
+                replica.primaryState.doubt(slot, at: replica.clock.stamp(at: wall))
+            }
+        } else if let index = ownership.ordering.primary(of: slot),
+            ownership.table.members[Int(index)].id != asker
+        {
+            queryResponse.primary = .other(ownership.table.members[Int(index)].id)
+        }
+        // An owner that has not heard of the asker could become the primary without asking it.
+        if !ownership.isPrimary(of: slot), ownership.owns(slot), asker.flatMap(ownership.table.index) == nil {
+            queryResponse.primary = .respondent(isConfirmed: false)
+        }
+        if queryRequest.releasesLock, let holder = queryRequest.lockHolder, !ownership.isPrimary(of: slot) {
+            locks.release([queryRequest.key], of: holder, at: now.instant)
+        }
+        // A lock from the time when this node was the primary holds up everybody but its holder, which 0.2.0 does not name.
+        if !queryRequest.isOfLockHolder, queryResponse.primary != .respondent(isConfirmed: true),
+            locks.blocks(queryRequest.key.span, against: queryRequest.lockHolder ?? 0, at: now.instant)
+        {
+            queryResponse.primary = .respondent(isConfirmed: false)
+        }
+        if queryRequest.wantsWatermark {
+            queryResponse.watermark =
+                asker.flatMap(ownership.outbox).map {
+                    Watermarks(replica: replica).watermark(for: $0, at: wall)
+                } ?? Watermark.none
+            if replica.slots.state(of: slot) == .draining || locks.mayHoldAny(in: slot, at: now.instant)
+                || vetoes.hasVeto(in: slot)
+            {
+                queryResponse.leftovers = .inThisSlot
+            } else if replica.slots.isDrainingAny || !locks.isEmpty || vetoes.mayHaveAny {
+                queryResponse.leftovers = .elsewhere
+            }
+        }
+        let marks = replica.historyCheck.marks
+        let held = replica.store.metadata(forKey: queryRequest.key.span, in: slot)
+        let isNews =
+            queryRequest.wantsEntry
+            && held.flatMap { held in queryRequest.known.map { $0 < held.version } } ?? true
+        let extent: CollectionExtent =
+            !isNews
+            ? .outline
+            : queryRequest.isBrief
+                ? .brief(since: queryRequest.known) : queryRequest.known.map { .changes(since: $0) } ?? .whole
+        replica.store.visitStoredEntry(forKey: queryRequest.key.span, in: slot, extent: extent) {
+            metadata, stored in
+            queryResponse.holdsKey = true
+            guard queryRequest.wantsEntry, queryRequest.known.map({ $0 < metadata.version }) ?? true else {
+                return
+            }
+            if queryRequest.isBrief,
+                stored.count > CollectionExtent.briefByteCount || metadata.isCollection && stored.isEmpty
+            {
+                queryResponse.withheld = metadata.version
+            } else {
+                queryResponse.entry = StoredForm(metadata: metadata, copying: stored)
+            }
+            if replica.historyCheck.isOld(metadata.version, at: wall) { queryResponse.marks = marks }
+        }
+        // Those who have heard that it is gone send it no more changes.
+        if queryResponse.holdsKey, replica.primaryState.hasResigned {
+            queryResponse.primary = .respondent(isConfirmed: false)
+        }
+        if !queryResponse.holdsKey, queryRequest.wantsEntry {
+            queryResponse.veto = vetoes.veto(
+                ofKey: queryRequest.key, in: slot, asksOwnersOnly: !queryRequest.wantsWatermark)
+            queryResponse.vetoesKnown =
+                queryRequest.known.map { $0.timestamp.packed <= queryResponse.veto } ?? false
+        }
+        return queryResponse
+    }
+}
+
+/// The numbers are part of the protocol.
+private enum ReplicaQueryFlags {
+    static let wantsEntry: UInt8 = 1
+    static let hasKnown: UInt8 = 2
+    static let wantsWatermark: UInt8 = 4
+    static let isOfStandIn: UInt8 = 8
+    static let isOfLockHolder: UInt8 = 16
+    static let isBrief: UInt8 = 32
+    static let hasLockHolder: UInt8 = 64
+    static let releasesLock: UInt8 = 128
+
+    static let holdsKey: UInt8 = 1
+    static let hasEntry: UInt8 = 2
+    static let isSynced: UInt8 = 4
+    static let hasWatermark: UInt8 = 8
+    static let claimsSlot: UInt8 = 16
+    static let isConfirmed: UInt8 = 32
+    static let namesOther: UInt8 = 64
+    static let vetoesKnown: UInt8 = 128
+
+    static func byte(_ flags: (UInt8, Bool)...) -> UInt8 { flags.reduce(0) { $1.1 ? $0 | $1.0 : $0 } }
+}
+
+extension WireWriter {
+    mutating func write(_ queryRequest: ReplicaQueryRequest) {
+        writeCountedBytes(queryRequest.key.span)
+        write(
+            ReplicaQueryFlags.byte(
+                (ReplicaQueryFlags.wantsEntry, queryRequest.wantsEntry),
+                (ReplicaQueryFlags.hasKnown, queryRequest.known != nil),
+                (ReplicaQueryFlags.wantsWatermark, queryRequest.wantsWatermark),
+                (ReplicaQueryFlags.isOfStandIn, queryRequest.isOfStandIn),
+                (ReplicaQueryFlags.isOfLockHolder, queryRequest.isOfLockHolder),
+                (ReplicaQueryFlags.isBrief, queryRequest.isBrief),
+                (ReplicaQueryFlags.hasLockHolder, queryRequest.lockHolder != nil),
+                (ReplicaQueryFlags.releasesLock, queryRequest.releasesLock)
+            ))
+        if let known = queryRequest.known { write(known) }
+        if let holder = queryRequest.lockHolder { write(holder) }
+    }
+
+    mutating func write(_ queryResponse: ReplicaQueryResponse) {
+        let primary: UInt8 =
+            switch queryResponse.primary {
+            case .undisputed: 0
+            case .respondent(let isConfirmed):
+                ReplicaQueryFlags.claimsSlot | (isConfirmed ? ReplicaQueryFlags.isConfirmed : 0)
+            case .other: ReplicaQueryFlags.namesOther
+            }
+        write(
+            primary
+                | ReplicaQueryFlags.byte(
+                    (ReplicaQueryFlags.holdsKey, queryResponse.holdsKey),
+                    (ReplicaQueryFlags.hasEntry, queryResponse.entry != nil),
+                    (ReplicaQueryFlags.isSynced, queryResponse.isSynced),
+                    (ReplicaQueryFlags.vetoesKnown, queryResponse.vetoesKnown),
+                    (ReplicaQueryFlags.hasWatermark, queryResponse.watermark != nil)))
+        if case .other(let member) = queryResponse.primary { write(member) }
+        if let watermark = queryResponse.watermark {
+            write(watermark)
+            write(queryResponse.leftovers.rawValue)
+        }
+        if let entry = queryResponse.entry {
+            writeStoredForm(metadata: entry.metadata, stored: entry.bytes.span)
+            write(marks: queryResponse.marks)
+        } else if let version = queryResponse.withheld {
+            write(version)
+            write(marks: queryResponse.marks)
+        } else if queryResponse.veto != 0 {
+            write(queryResponse.veto)
+        }
+    }
+}
+
+extension WireReader {
+    @_lifetime(self: copy self)
+    mutating func readReplicaQueryRequest() throws(WireError) -> ReplicaQueryRequest {
+        let key = try readKey()
+        let flags = try readUInt8()
+        return ReplicaQueryRequest(
+            key: key, wantsEntry: flags & ReplicaQueryFlags.wantsEntry != 0,
+            known: flags & ReplicaQueryFlags.hasKnown != 0 ? try readVersion() : nil,
+            wantsWatermark: flags & ReplicaQueryFlags.wantsWatermark != 0,
+            isOfStandIn: flags & ReplicaQueryFlags.isOfStandIn != 0,
+            isOfLockHolder: flags & ReplicaQueryFlags.isOfLockHolder != 0,
+            isBrief: flags & ReplicaQueryFlags.isBrief != 0,
+            lockHolder: flags & ReplicaQueryFlags.hasLockHolder != 0 ? try readUInt64() : nil,
+            releasesLock: flags & ReplicaQueryFlags.releasesLock != 0)
+    }
+
+    @_lifetime(self: copy self)
+    mutating func readReplicaQueryResponse() throws(WireError) -> ReplicaQueryResponse {
+        let flags = try readUInt8()
+        var queryResponse = ReplicaQueryResponse(
+            holdsKey: flags & ReplicaQueryFlags.holdsKey != 0,
+            isSynced: flags & ReplicaQueryFlags.isSynced != 0,
+            vetoesKnown: flags & ReplicaQueryFlags.vetoesKnown != 0)
+        if flags & ReplicaQueryFlags.claimsSlot != 0 {
+            queryResponse.primary = .respondent(isConfirmed: flags & ReplicaQueryFlags.isConfirmed != 0)
+        }
+        if flags & ReplicaQueryFlags.namesOther != 0 { queryResponse.primary = .other(try readNodeID()) }
+        if flags & ReplicaQueryFlags.hasWatermark != 0 {
+            queryResponse.watermark = try readWatermark()
+            queryResponse.leftovers = ReplicaQueryResponse.Leftovers(rawValue: try readUInt8()) ?? .inThisSlot
+        }
+        if flags & ReplicaQueryFlags.hasEntry != 0 {
+            queryResponse.entry = try readStoredForm()
+            queryResponse.marks = try readMarks()
+        } else if remainingByteCount > 0, !queryResponse.holdsKey {
+            queryResponse.veto = try readUInt64()
+        } else if remainingByteCount > 0 {
+            queryResponse.withheld = try readVersion()
+            queryResponse.marks = try readMarks()
+        }
+        return queryResponse
+    }
+}

@@ -1,0 +1,61 @@
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// What the witnesses of a poll hold of one key, and which of it counts.
+struct ReplicaQueryResults: Sendable {
+    /// An entry at a witness that is newer than the asker's.
+    struct Copy: Sendable {
+        let node: UInt16
+        let isOfOwner: Bool
+        let version: Version
+        /// `nil` for a large entry, which has to be fetched.
+        let entry: StoredForm?
+
+        /// Of equal versions an owner's is best, and then one that need not be fetched.
+        fileprivate var rank: (Version, Int) { (version, (isOfOwner ? 2 : 0) + (entry == nil ? 0 : 1)) }
+    }
+
+    /// The version that the asker holds.
+    private let known: Version?
+    private var copies: [Copy] = []
+    /// The greatest of the ``Vetoes`` of the asker and the witnesses.
+    private var veto: UInt64
+
+    init(known: Version?, veto: UInt64) {
+        self.known = known
+        self.veto = veto
+    }
+
+    /// The copy that the decision has to see.
+    var newest: Copy? {
+        copies.filter { !isVetoed($0.version) }.max { $0.rank < $1.rank }
+    }
+
+    /// The values that owners have to discard before the key counts as absent.
+    ///
+    /// That of a former owner is only ignored: it may be the last copy of a hot key, which its handoff is yet to bring.
+    var outdated: [Copy] {
+        newest != nil ? [] : copies.filter { $0.isOfOwner && $0.entry?.metadata.isTombstone != true }
+    }
+
+    /// The asker's own version, if that has to go.
+    var outdatedKnown: Version? { known.flatMap { newest == nil && isVetoed($0) ? $0 : nil } }
+
+    mutating func add(_ copy: Copy) { copies.append(copy) }
+
+    mutating func add(veto stamp: UInt64) { veto = max(veto, stamp) }
+
+    /// Called when all have answered: a former owner is not sent every change, so the asker's eviction stamp is a veto against it.
+    ///
+    /// As in a merge, that spares an entry without a TTL where only others are evicted.
+    mutating func vetoFormerOwners(in slot: KeySlot, at replica: Replica) {
+        guard known == nil, let copy = newest, !copy.isOfOwner,
+            replica.store.evictionScope != .expiringKeys || copy.entry?.metadata.expiry != nil
+        else { return }
+        add(veto: Vetoes(replica: replica).stamp(in: slot))
+    }
+
+    private func isVetoed(_ version: Version) -> Bool { version.timestamp.packed <= veto }
+}

@@ -1,0 +1,597 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// Brings orders to the member that decides them, and tries again until their time is over.
+///
+/// A busy primary is waited for, and a silent one is replaced by the next member of the ``ForwardingRoute``. An order that must not be
+/// carried out twice then takes its ``ForwardedRequestOptions/Doubt`` along, and its first attempt stays open in case the answer still comes.
+struct RequestForwarder: ~Copyable {
+    typealias Key = GenerationalTable<Attempt>.Key
+
+    /// What has been tried for one order.
+    struct History: Sendable {
+        fileprivate var retryCount = 0
+        /// Whom the latest attempt went to.
+        fileprivate var target: NodeID?
+        /// The clock of the member that answered last, which may be too far ahead to be merged.
+        fileprivate var peerClock = HybridTimestamp.zero
+        /// That an attempt of this node may have been carried out.
+        fileprivate var doubt: ForwardedRequestOptions.Doubt?
+        /// That attempt, as long as its answer may come.
+        fileprivate var abandoned: Key?
+        /// The deadline of an attempt that was given up, which the clock has to pass before the next one.
+        fileprivate var expiredDeadline: HybridTimestamp?
+        /// The member whose connection broke during the last attempt; there is no time to wait for it twice.
+        fileprivate var cutOff: NodeID?
+        /// The outbox whose writes it has begun to wait for, and where these end.
+        fileprivate var awaited: (outbox: UInt32, mark: UInt64)?
+
+        /// Whether a write that is harmless to repeat, and so needs no doubt, may have been carried out.
+        fileprivate var isRepeated = false
+
+        /// Whether the primary was passed over.
+        fileprivate(set) var hasDetoured = false
+
+        /// Whether an attempt that has not been answered may have changed something.
+        var mayHaveWritten: Bool { isRepeated || doubt != nil }
+
+        /// The doubt that a decision has to heed: the earlier one, of the sender or of this node.
+        func doubt(inheriting options: ForwardedRequestOptions) -> ForwardedRequestOptions.Doubt? {
+            options.doubt ?? doubt
+        }
+    }
+
+    struct Sent: Sendable {
+        let forwarded: ForwardedRequest
+        let ownership: Ownership
+        let node: UInt16
+        let request: PeerRequest.Key
+        let dispatch: Dispatch
+        let dialect: ForwardingDialect
+    }
+
+    /// When an attempt was sent, and until when it may be carried out.
+    struct Dispatch: Sendable {
+        let stamp: HybridTimestamp
+        let deadline: HybridTimestamp
+        /// When the clocks have passed the deadline.
+        let deadlineAt: Instant
+    }
+
+    enum Attempt: Sendable {
+        case sent(Sent)
+        case pausing(ForwardedRequest)
+        case abandoned(PeerRequest.Key, answer: ForwardedAnswer?)
+    }
+
+    /// How often an order is passed on at most, however the members differ in whom they take for the primary.
+    private static let maximumHopCount: UInt8 = 2
+    private static let longestPause = Duration.milliseconds(16)
+    /// How much longer a member is waited for with each byte that it has to receive first: 16 MB in a second.
+    private static let nanosecondsPerByte = 60
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var attempts = GenerationalTable<Attempt>()
+    private var timetable = Timetable<Key>()
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+    }
+
+    var count: Int { attempts.count }
+
+    var nextDeadline: Instant { timetable.next }
+
+    /// Sends an order on its way, or says that it is to be decided here.
+    mutating func route(
+        _ forwarded: ForwardedRequest, rival: UInt16?, over rpc: inout PeerRPC, at now: Moment
+    ) -> ForwardingStep? {
+        var forwarded = forwarded
+        if let answer = takeAnswerOfAbandoned(&forwarded) { return .answer(forwarded, answer) }
+        // It lies within the permitted offset, unless a clock is wrong; a stand-in then stamps as it can.
+        if let deadline = forwarded.history.expiredDeadline.take() {
+            try? replica.clock.observe(deadline, at: now.wall)
+        }
+        guard now.instant < forwarded.endsAt else { return timeOut(forwarded) }
+        let ownership = replica.ownership
+        if forwarded.options.nearFloor != nil {
+            if !forwarded.isForUser { return decideNearby(forwarded) }
+            let owner = nearOwner(for: forwarded, in: ownership, over: rpc, at: now)
+            if let owner, owner == ownership.localIndex, forwarded.operation.isUpdate {
+                return .decide(forwarded)
+            }
+            if let owner, owner != ownership.localIndex {
+                let choice = ForwardingRoute.Choice(node: owner, skipped: [])
+                return send(
+                    forwarded, choice, ForwardingRoute(of: forwarded, in: ownership), over: &rpc, at: now)
+            }
+            forwarded.options.nearFloor = nil
+        }
+        let isPrimary = ownership.isPrimary(of: forwarded.slot) && forwarded.options.passedOver.isEmpty
+        if rival == nil, isPrimary || forwarded.options.insists && !forwarded.isForUser {
+            return isPrimary || ownership.owns(forwarded.slot)
+                ? .decide(forwarded) : .retry(forwarded, after: .notPrimary)
+        }
+        guard forwarded.slots.count == 1 else { return .answer(forwarded, .decided(.failed(.notReady))) }
+        let route = ForwardingRoute(
+            of: forwarded, in: ownership, by: relay(for: forwarded, in: ownership, at: now))
+        var choice = rival.flatMap {
+            Int($0) < ownership.addresses.count ? ForwardingRoute.Choice(node: $0, skipped: []) : nil
+        }
+        choice = choice ?? route.choose(avoiding: forwarded.history.cutOff.take(), over: rpc, at: now)
+        if choice == nil, forwarded.operation.isPlainRead { return .answer(forwarded, .notPrimary) }
+        // A primary that has just said good-bye needs no stand-in.
+        let isEarly = now.instant < forwarded.beganAt + configuration.probeDelay
+        if choice?.skipped.isEmpty != true, isEarly, replica.isPlacementDue {
+            return pause(forwarded, at: now)
+        }
+        guard let choice = choice ?? route.lastResort(over: rpc, at: now) else {
+            // The others close their connections to a member that has said good-bye.
+            if !forwarded.isForUser, replica.primaryState.hasResigned {
+                return .retry(forwarded, after: .notPrimary)
+            }
+            let failure = OperationFailure.ownersUnreachable(
+                answered: 0, required: 1, unreachable: ownership.nodes(route.candidates))
+            return .answer(forwarded, .decided(.failed(failure)))
+        }
+        if !choice.skipped.isEmpty { forwarded.history.hasDetoured = true }
+        guard choice.node != ownership.localIndex else { return .decide(forwarded) }
+        // A node that is about to end passes nothing on: nobody would learn what has become of it.
+        guard
+            forwarded.isForUser
+                || forwarded.options.hopCount < Self.maximumHopCount && !replica.primaryState.hasResigned
+        else {
+            return .retry(forwarded, after: .notPrimary)
+        }
+        return send(forwarded, choice, route, over: &rpc, at: now)
+    }
+
+    /// Looks after an order that was sent in a request batch; returns the request under which its answer is expected.
+    mutating func adopt(
+        _ forwarded: consuming ForwardedRequest, sentTo node: UInt16, in ownership: Ownership,
+        _ dispatch: Dispatch,
+        over rpc: inout PeerRPC, at now: Moment
+    ) -> PeerRequest.Key {
+        forwarded.history.target = ownership.table.members[Int(node)].id
+        let key = attempts.insert(.abandoned(PeerRequest.Key(rawValue: 0), answer: nil))
+        let request = rpc.reserve(.write(.forwarded(key)), at: now)
+        attempts[key] = .sent(
+            Sent(
+                forwarded: forwarded, ownership: ownership, node: node, request: request, dispatch: dispatch,
+                dialect: .current))
+        timetable.add(key, at: now.instant)
+        return request
+    }
+
+    /// Forgets an order that still waits for the answer to this attempt; returns whether there was one.
+    mutating func withdraw(_ key: Key) -> Bool {
+        guard case .sent = attempts[key] else { return false }
+        return takeSent(key, abandonedWith: .again) != nil
+    }
+
+    /// Tries again after an answer that is no decision, or passes it on to the peer that is to do so.
+    ///
+    /// A retry that the ``RetryBudget`` does not cover waits longer.
+    mutating func retry(
+        _ forwarded: consuming ForwardedRequest, after answer: ForwardedAnswer, over rpc: inout PeerRPC,
+        at now: Moment
+    ) -> ForwardingStep? {
+        let isPassedUp = if case .peer(_, _, .current) = forwarded.client { true } else { false }
+        let age = now.instant.elapsed(since: forwarded.beganAt)
+        let mayGoOn: Bool
+        switch answer {
+        case .decided, .read, .unsettled:
+            preconditionFailure("an order that has its answer is not tried again")
+        case .again:
+            mayGoOn = replica.clock.stamp(at: now.wall) <= forwarded.options.deadline
+        case .inDoubt:
+            mayGoOn = forwarded.history.abandoned != nil
+        case .notPrimary where forwarded.operation.isPlainRead:
+            // With the version of the write, any owner that has it can answer.
+            let version = replica.recentWrites.exactVersion(
+                ofKey: forwarded.operation.key, at: replica, now.wall)
+            mayGoOn =
+                !isPassedUp && age < configuration.patience && (version == nil || replica.readsFromPrimary)
+        case .notPrimary:
+            mayGoOn = !isPassedUp && (forwarded.isForUser || !forwarded.options.insists)
+            if forwarded.options.insists {
+                forwarded.options.passedOver.append(
+                    forwarded.history.target.map(OriginTag.init) ?? replica.origin)
+            }
+            if age >= configuration.writeTimeout / 2 { forwarded.options.insists = true }
+        }
+        guard !mayGoOn else {
+            let isCovered = rpc.mayRetry(at: now)
+            if isCovered { rpc.retries.spend(retryCount: 1) }
+            return pause(forwarded, atLeast: isCovered ? .zero : configuration.probeDelay / 2, at: now)
+        }
+        let isDoubtUnknown =
+            forwarded.options.doubt == nil && (forwarded.history.doubt != nil || answer == .inDoubt)
+        return isDoubtUnknown ? timeOut(forwarded) : .answer(forwarded, answer)
+    }
+
+    /// Takes the answer to an attempt; `clock` is that of its sender.
+    mutating func receive(
+        _ answer: ForwardedAnswer, isMerged: Bool = false, clock: HybridTimestamp, for key: Key,
+        over rpc: inout PeerRPC, at now: Moment
+    ) -> ForwardingStep? {
+        let answer = answer.withoutBlame(on: replica.node)
+        guard let sent = takeSent(key, abandonedWith: answer) else { return nil }
+        var forwarded = sent.forwarded
+        forwarded.history.peerClock = clock
+        switch answer {
+        case .decided(let decided, let copies):
+            guard forwarded.operation.isAnswered(by: decided) else { return timeOut(forwarded) }
+            // A node that became an owner meanwhile did not ask for copies.
+            let lacksCopies =
+                forwarded.options.wantsCopies
+                ? !sent.dialect.hasTerms
+                    || forwarded.isForUser
+                        && !AnswerAdoption(replica: replica).mergeDifferences(
+                            among: copies, of: forwarded, at: now.wall)
+                : replica.owns(forwarded.slot) && !isMerged
+            guard lacksCopies, forwarded.operation.isUpdate, forwarded.isForUser else {
+                return .answer(forwarded, answer)
+            }
+            return .fetchCopies(forwarded, decided, from: sent.ownership.table.members[Int(sent.node)].id)
+        case .read(let form, let marks, _, _):
+            guard case .read = forwarded.operation else { return timeOut(forwarded) }
+            let key = forwarded.operation.key
+            if let form, !forwarded.options.watches,
+                AnswerAdoption(replica: replica).isOvertaken(
+                    form, ofKey: key.span, askedAt: sent.dispatch.stamp.wall,
+                    awaitsFences: now.instant < forwarded.beganAt + configuration.patience, at: now.wall)
+            {
+                return .retry(forwarded, after: .again)
+            }
+            return .answer(
+                forwarded, marks.isEmpty || replica.historyCheck.trusts(marks) ? answer : .notPrimary)
+        case .unsettled:
+            if forwarded.options.nearFloor.take() != nil { return .route(forwarded) }
+            return forwarded.operation.isPlainRead ? .answer(forwarded, answer) : timeOut(forwarded)
+        case .notPrimary:
+            forwarded.options.nearFloor = nil
+            rpc.effects.dissenter = sent.ownership.addresses[Int(sent.node)]
+            return .retry(forwarded, after: answer)
+        case .again where forwarded.options.nearFloor != nil && !mayCatchUp(forwarded, at: now):
+            forwarded.options.nearFloor = nil
+            return .route(forwarded)
+        case .again, .inDoubt:
+            return .retry(forwarded, after: answer)
+        }
+    }
+
+    /// The connection of an attempt is gone; `wasSent` tells whether the order may have arrived all the same.
+    mutating func fail(_ key: Key, wasSent: Bool, at now: Moment) -> ForwardingStep? {
+        guard let sent = takeSent(key, abandonedWith: .inDoubt) else { return nil }
+        guard wasSent else { return .route(sent.forwarded) }
+        guard var forwarded = doubting(sent) else { return timeOut(sent.forwarded) }
+        guard forwarded.operation.isUpdate, sent.dialect.hasTerms else { return pause(forwarded, at: now) }
+        // Until its deadline the attempt may yet be carried out, and would undo what comes after the next one.
+        forwarded.history.expiredDeadline = sent.dispatch.deadline
+        if forwarded.isForUser, !forwarded.options.insists {
+            forwarded.history.cutOff = forwarded.history.target
+        }
+        timetable.add(
+            attempts.insert(.pausing(forwarded)),
+            at: min(max(sent.dispatch.deadlineAt, now.instant), forwarded.endsAt))
+        return nil
+    }
+
+    /// Does one thing that is due; returns `false` when there is none.
+    mutating func takeDue(into step: inout ForwardingStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
+        guard let key = timetable.takeDue(at: now.instant) else { return false }
+        switch attempts[key] {
+        case .pausing(let forwarded):
+            attempts.remove(key)
+            step = .route(forwarded)
+        case .sent(let sent):
+            step = supervise(sent, key, over: &rpc, at: now)
+        case .abandoned, nil:
+            break
+        }
+        return true
+    }
+
+    /// The answer to an order that may have written: a refusal of its last attempt must not say that nothing has changed.
+    @inline(never)
+    func doubtful(_ answer: ForwardedAnswer, to forwarded: ForwardedRequest) -> ForwardedAnswer {
+        guard case .decided(.failed(let failure), _) = answer, !failure.leavesWriteInDoubt else {
+            return answer
+        }
+        return .timedOut(silent: silentMembers(of: forwarded))
+    }
+
+    /// An order has been answered.
+    mutating func forget(_ history: History, over rpc: inout PeerRPC) {
+        if let key = history.abandoned, case .abandoned(let request, _) = attempts.remove(key) {
+            rpc.take(request)
+        }
+    }
+
+    // MARK: Near owners
+
+    /// The owner that decides an order with a ``ForwardedRequestOptions/nearFloor``; `nil` when the primary has to after all.
+    private func nearOwner(
+        for forwarded: borrowing ForwardedRequest, in ownership: Ownership, over rpc: borrowing PeerRPC,
+        at now: Moment
+    ) -> UInt16? {
+        guard let owner = ownership.nearestOwner(of: forwarded.slot) else { return nil }
+        guard owner != ownership.localIndex else { return owner }
+        let address = ownership.addresses[Int(owner)]
+        let isReached = !rpc.isSilent(address, at: now) && !rpc.isUnreachable(address, at: now)
+        return isReached && rpc.member(owner, of: ownership, supports: .zones) ? owner : nil
+    }
+
+    /// What this node does with such an order of a peer; the entry node retries it, or turns to the primary.
+    private func decideNearby(_ forwarded: ForwardedRequest) -> ForwardingStep {
+        guard let floor = forwarded.options.nearFloor, forwarded.operation.mayBeUnordered else {
+            return .answer(forwarded, .unsettled)
+        }
+        let key = forwarded.operation.key
+        return
+            switch NearRoute.readiness(
+                of: replica, for: forwarded.operation.update(atStep: 0)?.rule, ofKey: key.span,
+                in: forwarded.slot,
+                atLeast: floor)
+        {
+        case .ready: .decide(forwarded)
+        case .behind: .answer(forwarded, .again)
+        case .unable: .answer(forwarded, .unsettled)
+        }
+    }
+
+    /// Whether it is worth waiting for a near owner that is behind.
+    private func mayCatchUp(_ forwarded: borrowing ForwardedRequest, at now: Moment) -> Bool {
+        guard let floor = forwarded.options.nearFloor, !floor.standsForLoss else { return false }
+        // What this node has stamped reaches the primary no sooner; otherwise time has to remain for a silent primary.
+        let time = floor.origin == replica.origin ? configuration.patience : configuration.longestRoundTrip
+        return now.instant < forwarded.beganAt + time
+    }
+
+    /// The near owner, if it may lately have stamped a write of this node to a key of the order.
+    private func relay(for forwarded: borrowing ForwardedRequest, in ownership: Ownership, at now: Moment)
+        -> UInt16?
+    {
+        guard forwarded.isForUser, replica.recentWrites.hasUnordered(at: now.wall),
+            !forwarded.options.insists,
+            let owner = ownership.nearerOwner(of: forwarded.slot), owner != ownership.localIndex
+        else { return nil }
+        let origin = OriginTag(of: ownership.table.members[Int(owner)].id)
+        let hasStamped = forwarded.operation.keys.contains { key in
+            let fingerprint = replica.fingerprint(of: key.span)
+            return
+                switch replica.recentWrites.requirement(ofKey: key.span, fingerprint, at: replica, now.wall)
+            {
+            case .nothing: false
+            case .atLeast(let version): version.origin == origin || version.standsForLoss
+            case .primary: true
+            }
+        }
+        return hasStamped ? owner : nil
+    }
+
+    // MARK: Private
+
+    private mutating func send(
+        _ forwarded: consuming ForwardedRequest, _ choice: ForwardingRoute.Choice, _ route: ForwardingRoute,
+        over rpc: inout PeerRPC,
+        at now: Moment
+    ) -> ForwardingStep? {
+        let (ownership, address) = (route.ownership, route.ownership.addresses[Int(choice.node)])
+        forwarded.history.target = ownership.table.members[Int(choice.node)].id
+        let dialect = ForwardingDialect(of: choice.node, in: ownership, over: rpc)
+        let isInDoubt = forwarded.history.doubt(inheriting: forwarded.options) != nil
+        if let refusal = dialect.refusal(
+            of: forwarded.operation, isInDoubt: isInDoubt, by: choice.node, in: ownership, over: rpc)
+        {
+            return refusal == .inDoubt ? timeOut(forwarded) : .answer(forwarded, refusal)
+        }
+        if wouldOvertake(&forwarded, at: ownership.outboxes[Int(choice.node)], at: now) {
+            rpc.probe(address, at: now)
+            return pause(forwarded, at: now)
+        }
+        if forwarded.isForUser {
+            forwarded.options.wantsCopies =
+                ownership.owns(forwarded.slot)
+                || rpc.spansZones && dialect.hasTerms
+                    && forwarded.operation.update(atStep: 0)?.rule.hidesVersion == true
+        }
+        let stamp = replica.clock.stamp(at: now.wall)
+        let (timeout, allowance) = (
+            forwarded.endsAt.elapsed(since: now.instant), allowance(of: forwarded, at: choice, route)
+        )
+        var options = forwarded.options
+        options.doubt = forwarded.history.doubt(inheriting: options)
+        if forwarded.isForUser { options.takesDeltas = options.wantsCopies }
+        // A millisecond less, because the clock counts whole ones.
+        let deadline =
+            max(stamp, forwarded.history.peerClock).wall + min(timeout, allowance) - .milliseconds(1)
+        options.deadline = min(options.deadline, HybridTimestamp(wall: deadline, counter: 0))
+        if !forwarded.isForUser {
+            options.hopCount += 1
+            options.wantsInvalidation = false
+            options.awaitsChange = false
+            options.passedOver = Array(
+                (options.passedOver + choice.skipped.map(route.tag)).suffix(OwnerList.capacity))
+        }
+        let message = ForwardedMessage(
+            operation: forwarded.operation, concern: forwarded.concern, options: options, timeout: timeout)
+        let key = attempts.insert(.abandoned(PeerRequest.Key(rawValue: 0), answer: nil))
+        let request = rpc.ask(
+            address, kind: dialect.kind(of: forwarded.operation), purpose: .write(.forwarded(key)),
+            tracedBy: forwarded.trace, at: now
+        ) { dialect.write(message, into: &$0) }
+        guard let request else {
+            // The connection is full: the order waits for room.
+            attempts.remove(key)
+            rpc.probe(address, at: now)
+            return pause(forwarded, at: now)
+        }
+        let writeCount = forwarded.operation.isUpdate ? 1 : 0
+        rpc.zone(at: address)?.count(readCount: 1 - writeCount, writeCount: writeCount)
+        timetable.add(key, at: min(now.instant + configuration.probeDelay, forwarded.endsAt))
+        attempts[key] = .sent(
+            Sent(
+                forwarded: forwarded, ownership: ownership, node: choice.node, request: request,
+                dispatch: Dispatch(
+                    stamp: stamp, deadline: options.deadline, deadlineAt: now.instant + allowance),
+                dialect: dialect))
+        return nil
+    }
+
+    /// For how long the member that is chosen may decide: whoever is not the primary may have to wait for it first.
+    private func allowance(
+        of forwarded: borrowing ForwardedRequest, at choice: ForwardingRoute.Choice, _ route: ForwardingRoute
+    )
+        -> Duration
+    {
+        let transfer = Duration.nanoseconds(forwarded.operation.byteCount * Self.nanosecondsPerByte)
+        guard route.candidates.count > 1 || forwarded.operation.isPlainRead else {
+            return configuration.writeTimeout
+        }
+        let decidesItself =
+            choice.node == route.ownership.ordering.primary(of: forwarded.slot)
+            || forwarded.options.nearFloor != nil
+        let patience = max(configuration.patience, route.ownership.proximity.roundTrip(to: choice.node) * 2)
+        return patience * (decidesItself ? 1 : 2) + transfer
+    }
+
+    /// Whether a write of concern `local` that was made here has yet to reach the member, and is worth waiting for.
+    ///
+    /// Later writes do not count, or a key that is written all the time would hold up every request for as long as it may wait.
+    private func wouldOvertake(_ forwarded: inout ForwardedRequest, at outbox: Outbox?, at now: Moment)
+        -> Bool
+    {
+        guard replica.recentWrites.hasUnordered(at: now.wall), let outbox,
+            now.instant < forwarded.beganAt + configuration.patience,
+            forwarded.operation.keys.contains(where: outbox.isSending)
+        else { return false }
+        if let awaited = forwarded.history.awaited, awaited.outbox == outbox.number {
+            return !outbox.hasDeliveredKeys(before: awaited.mark)
+        }
+        forwarded.history.awaited = (outbox.number, outbox.mark)
+        return true
+    }
+
+    /// Looks after an attempt that takes long.
+    private mutating func supervise(_ sent: Sent, _ key: Key, over rpc: inout PeerRPC, at now: Moment)
+        -> ForwardingStep?
+    {
+        guard now.instant < sent.forwarded.endsAt else {
+            attempts.remove(key)
+            rpc.take(sent.request)
+            return timeOut(sent.forwarded)
+        }
+        // A node that has said good-bye could learn neither the answer nor who decides instead.
+        if sent.forwarded.isForUser, !replica.acceptsRequests {
+            replica.recentWrites.noteOverdue(until: sent.forwarded.endsAt)
+        }
+        let (address, route) = (
+            sent.ownership.addresses[Int(sent.node)],
+            ForwardingRoute(of: sent.forwarded, in: replica.ownership)
+        )
+        let mayGoElsewhere =
+            rpc.isSilent(address, at: now)
+            && (sent.forwarded.operation.isPlainRead || route.choose(over: rpc, at: now) != nil)
+        if mayGoElsewhere, let link = rpc[sent.request]?.link, rpc.links.contains(link),
+            !rpc.links.isEstablished(link)
+        {
+            // The attempt has not left this node, so taking it back leaves no doubt.
+            rpc.set(.withdraw(link), at: now.instant)
+        } else if mayGoElsewhere, sent.dispatch.deadlineAt <= now.instant, var forwarded = doubting(sent) {
+            forwarded.history.expiredDeadline = sent.dispatch.deadline
+            if forwarded.history.doubt != nil, sent.forwarded.history.doubt == nil {
+                attempts[key] = .abandoned(sent.request, answer: nil)
+                forwarded.history.abandoned = key
+            } else {
+                attempts.remove(key)
+                rpc.take(sent.request)
+            }
+            return .route(forwarded)
+        }
+        // The next ones may be behind the same partition, and there is time to wait for one silence only.
+        rpc.probe(address, at: now)
+        for node in route.candidates where node != route.ownership.localIndex {
+            rpc.probe(route.ownership.addresses[Int(node)], at: now)
+        }
+        timetable.add(key, at: min(now.instant + configuration.probeDelay / 2, sent.forwarded.endsAt))
+        return nil
+    }
+
+    /// The order as it may go elsewhere although its attempt may have been carried out; `nil` when nobody could tell there.
+    private func doubting(_ sent: Sent) -> ForwardedRequest? {
+        var forwarded = sent.forwarded
+        guard !forwarded.operation.isRepeatable else {
+            forwarded.history.isRepeated = forwarded.operation.isUpdate
+            return forwarded
+        }
+        let suspect = OriginTag(of: sent.ownership.table.members[Int(sent.node)].id)
+        guard sent.dialect.hasTerms, sent.node == sent.ownership.ordering.primary(of: forwarded.slot),
+            forwarded.history.doubt(inheriting: forwarded.options)?.suspect ?? suspect == suspect
+        else { return nil }
+        forwarded.history.doubt =
+            forwarded.history.doubt
+            ?? ForwardedRequestOptions.Doubt(suspect: suspect, since: sent.dispatch.stamp)
+        // The answer to an earlier attempt would end the doubt, and says nothing about this one.
+        return forwarded.history.abandoned == nil ? forwarded : nil
+    }
+
+    /// Returns the decision of an abandoned attempt; when that was refused instead, the doubt is over.
+    private mutating func takeAnswerOfAbandoned(_ forwarded: inout ForwardedRequest) -> ForwardedAnswer? {
+        guard let key = forwarded.history.abandoned, case .abandoned(_, let answer?) = attempts[key] else {
+            return nil
+        }
+        attempts.remove(key)
+        forwarded.history.abandoned = nil
+        switch answer {
+        case .decided(let decided, _) where forwarded.operation.isAnswered(by: decided): return answer
+        case .again, .notPrimary: forwarded.history.doubt = nil
+        case .decided, .read, .unsettled, .inDoubt: break
+        }
+        return nil
+    }
+
+    /// Removes an attempt that an order waits for; one that was abandoned keeps `answer` instead.
+    private mutating func takeSent(_ key: Key, abandonedWith answer: ForwardedAnswer) -> Sent? {
+        if let request = attempts.read(
+            key, { if case .abandoned(let request, _) = $0 { request } else { nil } }) ?? nil
+        {
+            attempts[key] = .abandoned(request, answer: answer)
+            return nil
+        }
+        guard case .sent(let sent) = attempts.remove(key) else { return nil }
+        timetable.skip { [attempts] in !attempts.contains($0) }
+        return sent
+    }
+
+    private mutating func pause(
+        _ forwarded: consuming ForwardedRequest, atLeast shortest: Duration = .zero, at now: Moment
+    )
+        -> ForwardingStep?
+    {
+        let delay = min(.milliseconds(1 << min(forwarded.history.retryCount, 8)), Self.longestPause)
+        forwarded.history.retryCount += 1
+        let dueAt = min(now.instant + max(delay, shortest), forwarded.endsAt)
+        timetable.add(attempts.insert(.pausing(forwarded)), at: dueAt)
+        return nil
+    }
+
+    private func timeOut(_ forwarded: ForwardedRequest) -> ForwardingStep {
+        .answer(forwarded, .timedOut(silent: silentMembers(of: forwarded)))
+    }
+
+    private func silentMembers(of forwarded: ForwardedRequest) -> [NodeID] {
+        // Whoever passed the order on has answered; the member in doubt has not.
+        let suspect = forwarded.history.doubt.flatMap { replica.ownership.member(withOrigin: $0.suspect) }
+        return (suspect ?? forwarded.history.target).map { [$0] } ?? []
+    }
+}

@@ -1,0 +1,171 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// Decides the requirements of a ``SlotTransaction`` and then its steps, against the entries that a replica holds.
+struct TransactionEvaluator {
+    typealias Write = (step: Int, version: Version, effect: ChangeEffect, delta: PriorVersion?)
+
+    private let transaction: SlotTransaction
+    private let absences: WatchedAbsences
+    /// Given if the requirements were checked when the keys were locked: other primaries commit, so this one cannot decline.
+    private let validatedStore: ShardedStore?
+    private let wall: WallTime
+    private let maximumValueByteCount: Int
+    private let maximumAnswerByteCount: Int
+    /// Whether a requirement did not hold.
+    private var isDeclined = false
+    /// The keys that were validated, and have expired or been flushed or evicted since.
+    private var lapsed: [(key: [UInt8], isFlushed: Bool)] = []
+    /// One for each step; what the store refuses without asking stays missing, and is told as a failure.
+    private var answers: [CacheAnswer]
+    private var toldByteCount = 0
+    /// The operation on a collection that the store is carrying out.
+    private var operation: (step: Int, decision: UpdateDecision)?
+    /// The steps that stored a version.
+    private(set) var written: [Write] = []
+
+    init(
+        _ transaction: SlotTransaction, watching absences: WatchedAbsences, validatedIn store: ShardedStore?,
+        at wall: WallTime,
+        maximumValueByteCount: Int,
+        maximumAnswerByteCount: Int
+    ) {
+        self.transaction = transaction
+        self.absences = absences
+        validatedStore = store
+        self.wall = wall
+        self.maximumValueByteCount = maximumValueByteCount
+        self.maximumAnswerByteCount = maximumAnswerByteCount
+        answers = Array(repeating: .missing, count: transaction.steps.count)
+    }
+
+    /// What the store is asked about: first the requirements, then the steps.
+    var plannedUpdates: [PlannedUpdate] {
+        transaction.requirements.map { PlannedUpdate(key: $0.key, readsValue: false) }
+            + (transaction.locking?.takesSteps == false ? [] : transaction.steps.map(\.plannedUpdate))
+    }
+
+    /// Decides the update with this index; each is asked for once, in their order.
+    mutating func decide(
+        _ index: Int, held: EntryMetadata?, value: Span<UInt8>?, stamp: () -> Version
+    ) -> EntryChange {
+        guard index >= transaction.requirements.count else {
+            check(transaction.requirements[index], held: held?.version, isLive: value != nil)
+            return .none
+        }
+        guard !isDeclined else { return .none }
+        let number = index - transaction.requirements.count
+        // The answers have hardly more bytes of values than they may, at most one value more: what would be told beyond that is
+        // not done.
+        guard toldByteCount < maximumAnswerByteCount || !transaction.steps[number].tellsValue else {
+            answers[number] = .failed(
+                .valueTooLarge(byteCount: toldByteCount, maximum: maximumAnswerByteCount))
+            return .none
+        }
+        guard case .update(let update) = transaction.steps[number] else {
+            if let held, let value { answers[number] = .found(FoundEntry(held, value, showsLabel: true)) }
+            toldByteCount += answers[number].valueByteCount
+            return .none
+        }
+        if let lapse = lapsed.first(where: { $0.key == update.key }), lapse.isFlushed || update.appliesEffects
+        {
+            // The change has come just before the flush. The changes of a collection mean nothing without the rest of it.
+            answers[number] = .updated(UpdateResult())
+            return .none
+        }
+        var rule = update.rule
+        // Leases are not taken in transactions.
+        if rule.labelling == .leasing { rule.labelling = .given }
+        let operand = update.operand
+        var decision = UpdateDecision(
+            rule, at: wall, maximumValueByteCount: maximumValueByteCount)
+        let change =
+            rule.operates
+            ? decision.decide(OperationHead(operand.span), held: held, isLive: value != nil, stamp: stamp)
+                .map(EntryChange.operate) ?? EntryChange.none
+            : decision.decide(held: held, value: value, operand: operand.span, stamp: stamp)
+        if case .operate = change { operation = (number, decision) } else { note(decision, ofStep: number) }
+        // A script takes a lock by requiring that the key is absent.
+        if case .store(let version, let expiry) = change, value == nil, !transaction.requirements.isEmpty {
+            return .claim(version: version, expiry: expiry)
+        }
+        return change
+    }
+
+    /// Hears what came of the operation that was decided last.
+    mutating func conclude(_ report: CollectionReport) {
+        guard case (let step, var decision)? = operation.take() else { return }
+        decision.conclude(report)
+        note(decision, ofStep: step)
+    }
+
+    private mutating func note(_ decision: UpdateDecision, ofStep step: Int) {
+        if decision.effect.isVisible, !absences.isEmpty {
+            let key = transaction.steps[step].key
+            absences.noteChange(ofKey: key.span, in: KeySlot(of: key.span))
+        }
+        if let version = decision.written {
+            written.append((step, version, decision.effect, decision.delta))
+        }
+        answers[step] = .updated(decision.result)
+        toldByteCount += answers[step].valueByteCount
+    }
+
+    private mutating func check(_ requirement: SlotTransaction.Requirement, held: Version?, isLive: Bool) {
+        guard !holds(requirement, held: held, isLive: isLive) else { return }
+        guard let store = validatedStore else { return isDeclined = true }
+        guard !isLive, let version = requirement.version else { return }
+        let key = requirement.key
+        lapsed.append((key, store.isFlushed(version, ofKey: key.span)))
+    }
+
+    private func holds(_ requirement: SlotTransaction.Requirement, held: Version?, isLive: Bool) -> Bool {
+        guard (isLive ? held : nil) == requirement.version else { return false }
+        return requirement.absentSince.map {
+            absences.hasStayedAbsent(requirement.key, since: $0, held: held)
+        } ?? true
+    }
+
+    /// What came of each step; `nil` when a requirement did not hold.
+    ///
+    /// `failures` tells why the store could not do what was decided.
+    func answers(failures: [OperationFailure?]) -> [CacheAnswer]? {
+        guard !isDeclined else { return nil }
+        guard transaction.locking?.takesSteps != false else { return answers }
+        return zip(answers, failures.dropFirst(transaction.requirements.count)).map { answer, failure in
+            failure.map { .failed($0) } ?? answer
+        }
+    }
+}
+
+extension EntryUpdate {
+    fileprivate var appliesEffects: Bool {
+        let operand = operand
+        return rule.operates && OperationHead(operand.span)?.code == .apply
+    }
+}
+
+extension SlotTransaction.Step {
+    fileprivate var plannedUpdate: PlannedUpdate {
+        switch self {
+        case .read(let key):
+            PlannedUpdate(key: key, labelUse: .reads)
+        case .update(let update):
+            PlannedUpdate(
+                key: update.key, newValue: update.operand, readsValue: readsValue, isBlind: update.isBlind,
+                labelUse: update.rule.operates ? .operates : update.labelling == .none ? .none : .stores)
+        }
+    }
+
+    /// Whether the answer may contain a value.
+    fileprivate var tellsValue: Bool {
+        switch self {
+        case .read: true
+        case .update(let update): update.reportsPrevious || update.isRead
+        }
+    }
+}

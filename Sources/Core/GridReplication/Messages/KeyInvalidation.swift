@@ -1,0 +1,83 @@
+package import GridDeterminism
+package import GridVersioning
+package import GridWire
+
+/// That a key has changed, for a member that keeps a copy of it without owning it.
+package struct KeyInvalidation: Hashable, Sendable {
+    /// The stable hash of the key.
+    package let keyHash: UInt64
+    /// What the key has come to.
+    package let version: Version
+
+    /// How many pieces of news one message may bring.
+    package static let maximumCount = 1_024
+
+    package init(keyHash: UInt64, version: Version) {
+        self.keyHash = keyHash
+        self.version = version
+    }
+}
+
+/// A message of the kind `news`.
+///
+///     ┌───────┬─────────────────────────┬────────┬────────┬───────────┐
+///     │ count │ for each: hash, version │ stream │ number │ lease end │
+///     └───────┴─────────────────────────┴────────┴────────┴───────────┘
+///
+/// Members without ``GridIdentity/Capabilities/copyLeases`` neither write nor read the last three fields.
+package struct InvalidationMessage: Hashable, Sendable {
+    /// Where a message stands among those from one member to another.
+    package struct Position: Hashable, Sendable {
+        /// The number of the sender's outbox.
+        package let stream: UInt32
+        /// One more than that of the message before, unless news is missing in between.
+        package let number: UInt64
+
+        package init(stream: UInt32, number: UInt64) {
+            self.stream = stream
+            self.number = number
+        }
+
+        package func follows(_ other: Position) -> Bool {
+            stream == other.stream && number == other.number &+ 1
+        }
+    }
+
+    package let invalidations: [KeyInvalidation]
+    package let position: Position?
+    /// What the receiver has asked for in a renewal; all news from before that renewal is in this message or earlier ones.
+    package let leaseEnd: Instant?
+    /// Whether the sender is to ask for an acknowledgement after it; this is not a part of the message.
+    package var needsAcknowledgement = false
+}
+
+extension WireWriter {
+    package mutating func write(_ message: InvalidationMessage) {
+        writeCount(message.invalidations.count)
+        for piece in message.invalidations {
+            write(piece.keyHash)
+            write(piece.version)
+        }
+        guard let position = message.position else { return }
+        write(position.stream)
+        write(position.number, message.leaseEnd?.nanoseconds ?? 0)
+    }
+}
+
+extension WireReader {
+    @_lifetime(self: copy self)
+    package mutating func readInvalidationMessage() throws(WireError) -> InvalidationMessage {
+        var invalidations: [KeyInvalidation] = []
+        for _ in 0..<(try readCount(of: "news of changes", maximum: KeyInvalidation.maximumCount)) {
+            invalidations.append(KeyInvalidation(keyHash: try readUInt64(), version: try readVersion()))
+        }
+        guard remainingByteCount > 0 else {
+            return InvalidationMessage(invalidations: invalidations, position: nil, leaseEnd: nil)
+        }
+        let position = InvalidationMessage.Position(stream: try readUInt32(), number: try readUInt64())
+        let end = try readUInt64()
+        return InvalidationMessage(
+            invalidations: invalidations, position: position,
+            leaseEnd: end == 0 ? nil : Instant(nanoseconds: end))
+    }
+}

@@ -1,0 +1,6 @@
+extension ClusterQuery {
+    /// Whether the survey removes entries.
+    package var isUpdate: Bool {
+        if case .flush = self { true } else if case .invalidate = self { true } else { false }
+    }
+}

@@ -1,6 +1,0 @@
-extension ClusterSurvey {
-    /// Whether the survey removes entries.
-    package var isUpdate: Bool {
-        if case .flush = self { true } else if case .invalidate = self { true } else { false }
-    }
-}

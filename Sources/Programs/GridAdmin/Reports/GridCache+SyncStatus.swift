@@ -1,0 +1,19 @@
+import GridCache
+import GridReplication
+
+extension GridCache {
+    /// What every member says of the slots that it owns; `nil` when one does not answer.
+    var syncStatuses: [MemberSyncStatus]? {
+        get async {
+            await withCheckedContinuation { continuation in
+                // The host answers every question exactly once, when it is shut down too.
+                host.perform(.syncStatus) { result in
+                    switch result {
+                    case .success(let findings): continuation.resume(returning: findings.syncStatuses)
+                    case .failure: continuation.resume(returning: nil)
+                    }
+                }
+            }
+        }
+    }
+}

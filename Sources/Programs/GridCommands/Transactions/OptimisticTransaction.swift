@@ -1,0 +1,414 @@
+import GridDeterminism
+import GridNode
+import GridReplication
+import GridStore
+
+/// Commands that seem to be carried out at one moment, although what they do depends on what they find.
+///
+/// They are carried out on copies of the entries; then the primaries of the keys make their changes together, if the entries
+/// that they looked at are still the same. Otherwise everything begins again, and after a few such conflicts with the keys locked from
+/// the start. A key that nobody has announced is found out when a command wants it, and the commands then run again.
+///
+/// A script whose keys are in one slot is sent to their primary instead, and runs there once.
+struct OptimisticTransaction: Sendable {
+    typealias Performance = @Sendable (inout Workspace, inout ClientState) throws(CommandError) -> Void
+    private typealias Ending = @Sendable (inout ClientState) throws(CommandError) -> CommandOutcome
+    /// The same after a commit, with what came of its steps.
+    private typealias Conclusion =
+        @Sendable (_ results: [CacheAnswer], inout ClientState) throws(CommandError) -> CommandOutcome
+
+    /// What a run leaves for the time when its changes are made.
+    private struct Result: Sendable {
+        let replies: RESPWriter
+        let messages: [ChannelMessage]
+        let tracking: ReadTracking?
+    }
+
+    /// How often others may change the entries in between before the client is told to come back later.
+    private static let maximumConflictCount = 100
+    /// After so many conflicts the keys are locked before they are read.
+    private static let optimisticConflictCount = 2
+    private static let maximumKeyCount = CrossSlotTransaction.maximumKeyCount
+    /// A conflict counts once more for each so many keys.
+    private static let keyCountPerConflict = 4_096
+
+    /// The keys of which copies are needed, as far as they are known.
+    private(set) var keys: [[UInt8]]
+    /// Carries out the commands and writes their replies, and changes nothing else of the client; called again when everything begins again.
+    let perform: Performance
+    /// What the command waits for if it writes no reply.
+    var withoutReply: Blocking?
+    /// The script that all of it is, if it is one, and whether its primary has declined to run it.
+    private let script: ScriptRequest?
+    private var isDeclined = false
+    /// What `WATCH` has found; when any of it has changed, the reply is a null array.
+    private let watched: [SlotTransaction.Requirement]
+    /// What was read of the keys, in their order.
+    private var entries: [CacheAnswer] = []
+    /// Whether they were all read at one moment.
+    private var isSnapshot = true
+    private var findings = OptimisticTransactionResults()
+    /// What `TIME` told an interrupted run; the next one has to take the same course.
+    private var microseconds: UInt64?
+    private var conflictCount = 0
+    /// Names the locks on the keys, if they are locked.
+    private var holder: UInt64?
+
+    init(
+        of keys: [[UInt8]], watching watched: [SlotTransaction.Requirement] = [],
+        script: ScriptRequest? = nil,
+        _ perform: @escaping Performance
+    ) {
+        var named = Set<[UInt8]>()
+        // Scripts are also given prefixes as keys, which may be empty; a command that uses such a key is refused.
+        let isPlain = keys.count == 1 && Replica.isValid(keyByteCount: keys[0].count)
+        self.keys =
+            isPlain
+            ? keys : keys.filter { Replica.isValid(keyByteCount: $0.count) && named.insert($0).inserted }
+        self.watched = watched
+        self.script = script
+        self.perform = perform
+    }
+
+    /// Has the steps of one command carried out at once; while older members prevent that, one after the other.
+    static func ofOneCommand(
+        _ keys: [[UInt8]], _ client: inout ClientState,
+        _ steps: @escaping @Sendable (ClientState) -> CommandOutcome
+    ) throws(CommandError) -> CommandOutcome {
+        guard client.canTransact(keys) else { return steps(client) }
+        return .runOptimistically(
+            OptimisticTransaction(of: keys) { workspace, client in
+                _ = workspace.finish(steps(client), &client)
+            })
+    }
+
+    /// Whether a read and a conditional update do, which cost less than transactions.
+    private var isOfOneKey: Bool { keys.count == 1 && watched.isEmpty && holder == nil }
+
+    // MARK: Reading
+
+    /// The same as ``begin(_:)`` with an error written as the reply.
+    func begun(_ client: inout ClientState) -> CommandOutcome {
+        do throws(CommandError) { return try begin(&client) } catch { client.write(error) }
+        return .replied
+    }
+
+    func begin(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+        if let outcome = forward(&client) { return outcome }
+        return try readCopies(&client)
+    }
+
+    /// Has the primary run the script; `nil` when it cannot be asked.
+    private func forward(_ client: inout ClientState) -> CommandOutcome? {
+        guard holder == nil, !isDeclined, let script, let concern = script.concern(on: keys, for: client)
+        else { return nil }
+        let transaction = SlotTransaction(running: script.call, on: keys, isReadOnly: script.isReadOnly)
+        let isReadOnly = script.isReadOnly
+        return .attempt([.transaction(transaction, concern: concern)]) {
+            answers, client throws(CommandError) in
+            guard let result = try ScriptResult(answers[0], isReadOnly: isReadOnly) else {
+                return try declined.readCopies(&client)
+            }
+            return Self.publish(try result.write(to: &client.reply))
+        }
+    }
+
+    /// The same from its beginning, after the primary has declined the script.
+    var declined: OptimisticTransaction {
+        var next = restarted
+        next.isDeclined = true
+        return next
+    }
+
+    /// Gets the copies that are missing and carries out the commands.
+    private func readCopies(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+        guard !keys.isEmpty else { return try carryOut(&client) }
+        guard keys.count <= Self.maximumKeyCount else {
+            throw CommandError("ERR at most \(Self.maximumKeyCount) keys are changed together")
+        }
+        if isOfOneKey {
+            return .proceed([.orderedRead(key: keys[0])]) { answers, client throws(CommandError) in
+                try carryOut(on: answers, &client)
+            }
+        }
+        let steps = keys.map { SlotTransaction.Step.read(key: $0) }
+        if let holder {
+            let reading = CrossSlotTransaction(
+                requiring: watched, steps: steps, holder: holder, concern: .one, aim: .read)
+            return Coordination.carryOut(reading) { entries, client throws(CommandError) in
+                try carryOut(on: entries, &client)
+            }
+        }
+        guard client.canDecideTogether(keys) else { return try readSlotBySlot(&client) }
+        return .proceed([client.decide(SlotTransaction(requiring: watched, steps: steps))]) {
+            answers, client throws(CommandError) in
+            try carryOut(on: answers[0].steps, &client)
+        }
+    }
+
+    private func readSlotBySlot(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+        guard client.canLockKeys else { throw .severalSlots }
+        let reads = SlotTransaction.reads(
+            of: Array(keys[entries.count...]), requiring: entries.isEmpty ? watched : [])
+        return .proceed(reads.map(client.decide)) { answers, client throws(CommandError) in
+            var next = self
+            next.keys = keys[..<entries.count] + reads.flatMap { $0.steps.map(\.key) }
+            next.isSnapshot = false
+            let isUnchanged = answers.allSatisfy { $0.steps != nil }
+            return try next.carryOut(
+                on: isUnchanged ? entries + answers.flatMap { $0.steps ?? [] } : nil, &client)
+        }
+    }
+
+    /// `entries` are `nil` when a watched key has changed.
+    private func carryOut(on entries: [CacheAnswer]?, _ client: inout ClientState) throws(CommandError)
+        -> CommandOutcome
+    {
+        guard let entries else {
+            client.reply.writeNullArray()
+            return .replied
+        }
+        if let error = CommandError(failuresOf: entries, isUpdate: false) {
+            return try unlock(&client) { _ throws(CommandError) in throw error }
+        }
+        return try run(on: entries, &client)
+    }
+
+    // MARK: Running
+
+    private func carryOut(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+        try run(on: entries, &client)
+    }
+
+    private func run(on entries: [CacheAnswer], _ client: inout ClientState) throws(CommandError)
+        -> CommandOutcome
+    {
+        let mayDiverge = client.facilities.replica.map { CollectionEntries(of: $0.store).mayDiverge } ?? false
+        var workspace = Workspace(
+            keys, entries, knowing: findings, mayDiverge: mayDiverge, at: client.now,
+            maximumValueByteCount: client.configuration.limits.maximumBulkByteCount)
+        if client.facilities.keyEvents.watchesRequests {
+            workspace.events = EventJournal(names: client.eventNames)
+        }
+        if client.tracksReads { workspace.reads = ReadJournal() }
+        var (replies, failure, random) = (
+            RESPWriter(version: client.reply.version), CommandError?.none, client.random
+        )
+        let time = microseconds ?? client.facilities.clock.next(since: client.now)
+        swap(&client.reply, &replies)
+        client.transactionMicroseconds = time
+        do throws(CommandError) { try perform(&workspace, &client) } catch { failure = error }
+        client.transactionMicroseconds = nil
+        swap(&client.reply, &replies)
+        client.transactionEvents = workspace.events?.events ?? []
+        guard !workspace.isInterrupted else {
+            // The next run has to leave the same to chance.
+            swap(&client.random, &random)
+            var next = self
+            (next.entries, next.microseconds) = (entries, time)
+            return try next.learn(workspace.missingKeys, workspace.findings.question, &client)
+        }
+        let result = Result(
+            replies: replies, messages: workspace.messages, tracking: ReadTracking(after: workspace))
+        if isOfOneKey, failure == nil, let update = workspace.singleChange {
+            return try commit(update, with: result, &client)
+        }
+        if keys.count > 1, !client.canDecideTogether(keys) { workspace.prepareForSeveralPrimaries() }
+        let steps =
+            failure == nil && !isOfOneKey
+            ? workspace.changes.map { SlotTransaction.Step.update($0.update) } : []
+        let ending: Conclusion = { [failure, withoutReply] results, client throws(CommandError) in
+            if let failure { throw failure }
+            return Self.end(with: result, after: steps, results, or: withoutReply, &client)
+        }
+        guard !steps.isEmpty || !isSnapshot else {
+            return try unlock(&client) { client throws(CommandError) in try ending([], &client) }
+        }
+        return try commit(steps, requiring: workspace.requirements(watching: watched), &client, then: ending)
+    }
+
+    /// Gets what a run has stopped for, and runs again.
+    private func learn(
+        _ missingKeys: [[UInt8]], _ question: OptimisticTransactionResults.Question?,
+        _ client: inout ClientState
+    ) throws(CommandError) -> CommandOutcome {
+        let listsKeys = if case .clusterQuery = question { true } else { false }
+        if listsKeys || !missingKeys.isEmpty { script?.script.avoidPrimary(from: client.now) }
+        switch question {
+        case .clusterQuery(let clusterQuery):
+            return list(clusterQuery, readingAhead: 7 * findings.clusterQueryCount)
+        case .operation(let operation) where missingKeys.isEmpty:
+            if let outcome = forward(&client) { return outcome }
+            return .proceed([.update(operation, concern: .one)]) { answers, client throws(CommandError) in
+                guard let result = answers[0].update.collection else { return try beginAgain(&client) }
+                var next = self
+                next.findings.learn(result, of: operation)
+                return try next.carryOut(&client)
+            }
+        case .operation, nil:
+            // Locks are taken all at once, or holders could wait for each other.
+            return try unlock(&client) { client throws(CommandError) in
+                var next = self
+                next.keys += missingKeys
+                return try next.begin(&client)
+            }
+        }
+    }
+
+    /// Gets a page of keys and so many more: a script that has come back for another would otherwise run once for each.
+    private func list(_ clusterQuery: ClusterQuery, readingAhead pageCount: Int) -> CommandOutcome {
+        .clusterQuery(clusterQuery) { found, client throws(CommandError) in
+            var next = self
+            next.findings.learn(found, of: clusterQuery)
+            guard pageCount > 0, next.findings.listedKeyCount <= Self.maximumKeyCount, let cursor = found.next
+            else { return try next.carryOut(&client) }
+            return next.list(clusterQuery.continued(from: cursor), readingAhead: pageCount - 1)
+        }
+    }
+
+    // MARK: Committing
+
+    private func commit(_ update: EntryUpdate, with result: Result, _ client: inout ClientState)
+        throws(CommandError)
+        -> CommandOutcome
+    {
+        try checkLength(of: update, client)
+        let concern = client.writeConcern
+        return .proceed([.update(update, concern: concern == .local ? .one : concern)]) {
+            answers, client throws(CommandError) in
+            try Self.check(answers)
+            guard answers[0].update.isApplied else { return try beginAgain(&client) }
+            return Self.end(with: result, after: [.update(update)], answers, or: withoutReply, &client)
+        }
+    }
+
+    private static func end(
+        with result: Result, after steps: [SlotTransaction.Step], _ results: [CacheAnswer],
+        or blocking: Blocking?, _ client: inout ClientState
+    ) -> CommandOutcome {
+        if let blocking, result.replies.byteCount == 0 { return .block(blocking) }
+        guard var tracking = result.tracking else { return reply(with: result, &client) }
+        tracking.adopt(results, of: steps)
+        return tracking.begin(&client) { reply(with: result, &$0) }
+    }
+
+    private static func reply(with result: Result, _ client: inout ClientState) -> CommandOutcome {
+        client.reply.append(result.replies)
+        return publish(result.messages)
+    }
+
+    static func publish(_ messages: [ChannelMessage]) -> CommandOutcome {
+        messages.isEmpty ? .replied : .administer(.publishCommitted(messages))
+    }
+
+    private func commit(
+        _ steps: [SlotTransaction.Step], requiring requirements: [SlotTransaction.Requirement],
+        _ client: inout ClientState,
+        then ending: @escaping Conclusion
+    ) throws(CommandError) -> CommandOutcome {
+        // An owner would leave out the one value that is too long, and make the other changes.
+        for case .update(let update) in steps { try checkLength(of: update, client) }
+        let continuation: Coordination.Continuation = { results, client throws(CommandError) in
+            guard let results else { return try beginAgain(&client) }
+            try Self.check(results)
+            return try ending(results, &client)
+        }
+        if let holder {
+            return Coordination.carryOut(
+                CrossSlotTransaction(
+                    requiring: requirements, steps: steps, heldKeys: keys, holder: holder,
+                    concern: client.writeConcern),
+                then: continuation)
+        }
+        guard steps.isEmpty else {
+            return Coordination.carryOut(
+                SlotTransaction(requiring: requirements, steps: steps), for: client, then: continuation)
+        }
+        // Reads that all still hold, with no key locked, were all current when the last of them was made.
+        guard !requirements.isEmpty else { return try ending([], &client) }
+        let checks = SlotTransaction.reads(
+            of: requirements.map(\.key), requiring: requirements, only: .init(.check, holder: 0))
+        return .proceed(checks.map(client.decide)) { answers, client throws(CommandError) in
+            try continuation(answers.allSatisfy { $0.steps != nil } ? [] : nil, &client)
+        }
+    }
+
+    /// Requires that no change has failed.
+    static func check(_ results: [CacheAnswer]) throws(CommandError) {
+        for result in results {
+            switch result {
+            case .failed: if let error = CommandError(failuresOf: results, isUpdate: true) { throw error }
+            case .updated(let update):
+                if case .collection(let result) = update.edit, result.status != .done {
+                    throw CommandError(result)
+                }
+            case .found, .missing, .decided: break
+            }
+        }
+    }
+
+    private func checkLength(of update: EntryUpdate, _ client: borrowing ClientState) throws(CommandError) {
+        do {
+            try client.facilities.replica?.check(valueByteCount: update.operand.count, forKey: update.key)
+        } catch {
+            throw CommandError(error, isUpdate: true)
+        }
+    }
+
+    private func unlock(_ client: inout ClientState, then ending: @escaping Ending) throws(CommandError)
+        -> CommandOutcome
+    {
+        guard let holder else { return try ending(&client) }
+        let locks = CrossSlotTransaction(
+            requiring: [], steps: [], heldKeys: keys, holder: holder, concern: .one)
+        return Coordination.carryOut(locks, isAbandoned: true) { _, client throws(CommandError) in
+            try ending(&client)
+        }
+    }
+
+    /// The same without what it has found.
+    private var restarted: OptimisticTransaction {
+        var next = self
+        (next.entries, next.isSnapshot, next.findings, next.microseconds) = (
+            [], true, OptimisticTransactionResults(), nil
+        )
+        return next
+    }
+
+    private func beginAgain(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+        var next = restarted
+        next.conflictCount += 1
+        guard next.conflictCount * (1 + keys.count / Self.keyCountPerConflict) < Self.maximumConflictCount
+        else {
+            throw CommandError(
+                "BUSY others changed the keys \(next.conflictCount) times meanwhile; nothing was done, try again later"
+            )
+        }
+        // Writes of concern `local` pass locks, so on a single node only the comparison keeps scripts atomic beside them.
+        if holder == nil, next.conflictCount >= Self.optimisticConflictCount,
+            let replica = client.facilities.replica, replica.collections.isOpen,
+            !replica.slots.isAlone || client.writeConcern != .local
+        {
+            next.holder = replica.locks.makeHolder()
+        }
+        return try next.begin(&client)
+    }
+}
+
+extension ClusterQuery {
+    /// The same listing from `cursor` on.
+    fileprivate func continued(from cursor: KeyCursor) -> ClusterQuery {
+        if case .share(let clusterQuery, let slots) = self {
+            return .share(clusterQuery.continued(from: cursor), slots: slots)
+        }
+        guard case .list(_, let limit, let pattern) = self else { return self }
+        return .list(from: cursor, limit: limit, matching: pattern)
+    }
+}
+
+extension CommandError {
+    static var severalSlots: CommandError {
+        CommandError(
+            "CROSSSLOT Keys in request don't hash to the same slot; that needs every member to be upgraded")
+    }
+}
