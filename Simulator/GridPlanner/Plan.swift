@@ -114,7 +114,7 @@ package struct Plan: Sendable {
             notes.append("A counter, collection or appended value is as large as its largest single change.")
         }
         if shape.settings.nearCache.capacity > 0 {
-            notes.append("The near cache (hot_cache_size) is not simulated.")
+            notes.append("The near cache (near_cache_size) is not simulated.")
         }
         if !traffic.hasValues,
             traffic.largestValueByteCount >= shape.settings.compressionThresholdInBytes ?? .max

@@ -62,7 +62,7 @@ extension GridCache {
         /// Ghost hits: entries written again soon after their eviction.
         ///
         /// With more memory they would still have been there.
-        public var returnCount: UInt64 = 0
+        public var ghostHitCount: UInt64 = 0
         /// Entries removed because they expired.
         public var expirationCount: UInt64 = 0
         /// The bytes that compression saves on the values currently held.
@@ -86,7 +86,7 @@ extension GridCache {
         /// Of 16,384 slots, how many this member owns.
         public var ownedSlotCount = 0
         /// Owned slots that are fully synced; fewer than the owned slots during a handoff.
-        public var settledSlotCount = 0
+        public var syncedSlotCount = 0
         /// Slots in which this member lacks replicas, because it was full and its eviction policy let it make no room.
         public var incompleteSlotCount = 0
         /// Changes queued for other owners.
@@ -158,7 +158,7 @@ extension GridCache {
         statistics.uncomparedSlotCount = replica.uncomparedSlotCount
         statistics.clockCorrection = self.replica.clusterTime.correction
         statistics.ownedSlotCount = self.replica.slots.ownedCount
-        statistics.settledSlotCount = self.replica.slots.syncedCount
+        statistics.syncedSlotCount = self.replica.slots.syncedCount
         statistics.incompleteSlotCount = self.replica.slots.incompleteCount
         statistics.invalidationCount = self.replica.tags.invalidationCount
         statistics.tagByteCount = self.replica.tags.fences.byteCount
@@ -223,7 +223,7 @@ extension GridCache.Statistics {
         deletedMissCount = store.deletedMissCount
         expiredMissCount = store.expiredMissCount
         evictionCount = store.evictionCount
-        returnCount = store.returnCount
+        ghostHitCount = store.ghostHitCount
         expirationCount = store.expirationCount
         compressionSavedByteCount = store.compressionSavedByteCount
     }

@@ -9,7 +9,7 @@ extension GridCache.Options {
     ///
     /// Environment variables such as `GRIDCACHE_SEED_ADDRS` override the file, and `${NAME}` is expanded, as in
     /// `gridcached`. The `resp`, `http`, `otlp` and `log` settings are validated and have no effect. A world-readable
-    /// secret file is refused unless `insecure` is set. The near cache is on unless `hot_cache_size` says otherwise. Warnings are discarded; `init(contentsOf:onWarning:)` reports them.
+    /// secret file is refused unless `insecure` is set. The near cache is on unless `near_cache_size` says otherwise. Warnings are discarded; `init(contentsOf:onWarning:)` reports them.
     ///
     /// - Throws: ``GridCache/GridCacheError/invalidOptions(_:)`` with every problem and its position.
     public init(contentsOf path: String) throws(GridCacheError) {
@@ -30,7 +30,7 @@ extension GridCache.Options {
             try configuration.requireHiddenSecrets()
             for warning in configuration.warnings { onWarning(warning.description) }
             self.init(configuration)
-            if configuration.origin(of: "hot_cache_size") == .standard {
+            if configuration.origin(of: "near_cache_size") == .standard {
                 nearCacheCapacity = Self().nearCacheCapacity
             }
             // The app shares the container, so the library's default applies and not the sidecar's.

@@ -241,7 +241,7 @@ struct NamespaceTests {
         try cluster.settle()
         func slots() -> [[Int]] {
             (0..<3).map { cluster[$0].cache.statistics }.map {
-                [$0.ownedSlotCount, $0.settledSlotCount, $0.entryCount]
+                [$0.ownedSlotCount, $0.syncedSlotCount, $0.entryCount]
             }
         }
         let before = slots()

@@ -98,7 +98,7 @@ maximum_clock_offset: 500ms
 # Handoff rate limit per I/O thread, for slots and hints sent and for slots pulled from all peers
 # combined; it also allows only one entry for every 600 bytes.
 # Allowed: a size from 1 to 65536 MiB.
-hand_over_mb_per_sec: 64
+handoff_mb_per_sec: 64
 
 # Maximum read repairs per second per I/O thread; 0 leaves all repair to anti-entropy.
 # Allowed: an integer from 0 to 1000000.
@@ -106,16 +106,16 @@ read_repair_rate_limit_per_sec: 1000
 
 # Maximum number of entries in the near cache, which holds hot keys of other members; 0 disables it.
 # Allowed: an integer from 0 to 1000000.
-hot_cache_size: 0
+near_cache_size: 0
 
 # Memory limit of the near cache, up to 1/8 of storage.max_memory_mb; 0 for 1/32 of that.
 # Allowed: a size from 0 to 1048576 MiB.
-hot_cache_max_mb: 0
+near_cache_max_mb: 0
 
 # How long near cache entries are served after their owner has last shown that its invalidations
 # arrive.
 # Allowed: a duration from 1ms to 10s.
-hot_read_cache_ttl: 1s
+near_cache_ttl: 1s
 
 # ----- Operations
 
@@ -196,7 +196,7 @@ membership:
 
   # Bootstrap timeout: time to wait for a seed before serving as the first member.
   # Allowed: a duration from 10ms to 1h.
-  founder_grace: 3s
+  bootstrap_timeout: 3s
 
   # Initial backoff between attempts to reach dead members and missing seeds.
   # Allowed: a duration from 10ms to 1h.
@@ -429,13 +429,13 @@ resp:
   # Default TTL per logical database (SELECT); unlisted databases use ttl.
   # Allowed: a list of up to 15 items, each a number from 1 to 15 and a duration, such as '1:10m',
   # or 0 for none.
-  key_space_ttls: []
+  database_ttls: []
 
   # Memory limit per logical database on this node, above which its entries are evicted; use the
   # same on all nodes.
   # Allowed: a list of up to 16 items, each a number from 0 to 15 and a size of 64KiB or more, such
   # as '1:100MiB'.
-  key_space_limits: []
+  database_limits: []
 
   # Keyspace notifications to publish, as in Redis's notify-keyspace-events; use the same on all
   # nodes.

@@ -6,7 +6,7 @@ nodes:
   count: 4
 config:
   replica_count: 2
-  hot_cache_size: 1000
+  near_cache_size: 1000
   storage: {max_memory_mb: 2, max_value_mb: 1, compression: false}
 duration: 40s
 settle: 35s

@@ -10,7 +10,7 @@ duration: 20s
 settle: 35s
 config:
   replica_count: 2
-  hand_over_mb_per_sec: 1
+  handoff_mb_per_sec: 1
   storage: {compression: false}
 workload:
   from: 6s

@@ -95,7 +95,7 @@ extension SimulatedCluster {
         return AgreementChecker.View(
             member: member.index, viewHash: life.viewHash,
             placementFingerprint: ownership.table.fingerprint, placedCount: ownership.table.members.count,
-            ownedSlotCount: ownership.localSlots.count, settledSlotCount: life.replica.slots.syncedCount)
+            ownedSlotCount: ownership.localSlots.count, syncedSlotCount: life.replica.slots.syncedCount)
     }
 
     /// What a member has not delivered yet.

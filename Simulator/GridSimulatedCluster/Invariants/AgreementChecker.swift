@@ -7,18 +7,18 @@ package struct AgreementChecker {
         package let placementFingerprint: UInt64
         package let placedCount: Int
         package let ownedSlotCount: Int
-        package let settledSlotCount: Int
+        package let syncedSlotCount: Int
 
         package init(
             member: Int, viewHash: UInt64, placementFingerprint: UInt64, placedCount: Int,
-            ownedSlotCount: Int, settledSlotCount: Int
+            ownedSlotCount: Int, syncedSlotCount: Int
         ) {
             self.member = member
             self.viewHash = viewHash
             self.placementFingerprint = placementFingerprint
             self.placedCount = placedCount
             self.ownedSlotCount = ownedSlotCount
-            self.settledSlotCount = settledSlotCount
+            self.syncedSlotCount = syncedSlotCount
         }
     }
 
@@ -37,8 +37,8 @@ package struct AgreementChecker {
             if view.placementFingerprint != first.placementFingerprint {
                 return "\(name) and \(firstName) place the slots differently"
             }
-            if view.settledSlotCount != view.ownedSlotCount {
-                return "\(name) has synced \(view.settledSlotCount) of its \(view.ownedSlotCount) slots"
+            if view.syncedSlotCount != view.ownedSlotCount {
+                return "\(name) has synced \(view.syncedSlotCount) of its \(view.ownedSlotCount) slots"
             }
         }
         return nil

@@ -247,7 +247,7 @@ final class Inspector {
             return AgreementChecker.View(
                 member: life.member, viewHash: life.viewHash, placementFingerprint: table.fingerprint,
                 placedCount: table.members.count, ownedSlotCount: life.replica.slots.ownedCount,
-                settledSlotCount: life.replica.slots.syncedCount)
+                syncedSlotCount: life.replica.slots.syncedCount)
         }
     }
 

@@ -26,7 +26,7 @@ package struct StoreStatistics: Hashable, Sendable {
     /// Live entries that were dropped to make room.
     package var evictionCount: UInt64 = 0
     /// Entries that were written again not long after they were dropped: with more memory they would still be there.
-    package var returnCount: UInt64 = 0
+    package var ghostHitCount: UInt64 = 0
     /// Tombstones for which there was no room before their grace period had passed.
     package var evictedTombstoneCount: UInt64 = 0
     /// Expired values that were removed or turned into tombstones.

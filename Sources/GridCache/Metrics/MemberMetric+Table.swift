@@ -2,7 +2,16 @@
 
 extension MemberMetric {
     /// In the order of the answers and of the reference.
-    package static let all = members + entries + loading + replication + zones + snapshots
+    package static let all = members + entries + loading + replication + zones + snapshots + formerNames
+
+    private static let formerNames = [
+        MemberMetric(.counter, "gridcache_returns_total", "The same as gridcache_ghost_hits_total.") {
+            .count($0.cache.ghostHitCount)
+        },
+        MemberMetric(.gauge, "gridcache_settled_slots", "The same as gridcache_synced_slots.") {
+            .count($0.cache.syncedSlotCount)
+        },
+    ]
 
     private static let members = [
         MemberMetric(.gauge, "gridcache_ready", "Whether this node serves requests: 1 or 0.") {
@@ -70,9 +79,9 @@ extension MemberMetric {
             .count($0.cache.evictionCount)
         },
         MemberMetric(
-            .counter, "gridcache_returns_total",
+            .counter, "gridcache_ghost_hits_total",
             "Ghost hits: entries written again soon after eviction, which more memory would have kept."
-        ) { .count($0.cache.returnCount) },
+        ) { .count($0.cache.ghostHitCount) },
         MemberMetric(.counter, "gridcache_expirations_total", "Entries removed because they expired.") {
             .count($0.cache.expirationCount)
         },
@@ -138,9 +147,9 @@ extension MemberMetric {
             .count($0.cache.ownedSlotCount)
         },
         MemberMetric(
-            .gauge, "gridcache_settled_slots",
+            .gauge, "gridcache_synced_slots",
             "Owned slots that are fully synced; fewer than the owned slots during a handoff."
-        ) { .count($0.cache.settledSlotCount) },
+        ) { .count($0.cache.syncedSlotCount) },
         MemberMetric(
             .gauge, "gridcache_incomplete_slots",
             "Slots in which this node lacks replicas that it refused because it was out of memory."

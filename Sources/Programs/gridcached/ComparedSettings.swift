@@ -10,7 +10,7 @@ struct ComparedSettings: Sendable {
         "ttl", "write_concern", "read_level", "read_from_primary", "read_timeout", "write_timeout",
         "maximum_clock_offset", "membership.profile", "probe_interval", "failure_timeout", "suspect_timeout",
         "storage.tombstone_grace", "snapshot.url", "snapshot.interval", "snapshot.max_age", "resp.cluster",
-        "resp.sentinel_names", "resp.key_space_ttls", "resp.key_events",
+        "resp.sentinel_names", "resp.database_ttls", "resp.key_events",
     ]
 
     private let fixed: [MemberHealth.Setting]

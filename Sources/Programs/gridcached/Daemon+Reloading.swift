@@ -103,7 +103,7 @@ extension Daemon {
 extension SidecarConfiguration {
     /// The settings that are taken over while the node runs.
     private static let liveSettings: Set = [
-        "log.level", "resp.max_clients", "resp.key_space_limits", "storage.max_memory_mb", "http.token_file",
+        "log.level", "resp.max_clients", "resp.database_limits", "storage.max_memory_mb", "http.token_file",
         "http.host_names", "storage.eviction_policy",
         "http.h3.certificate_file", "http.h3.key_file", "otlp.headers_file",
     ]

@@ -28,7 +28,7 @@ struct RoundTripWatch {
         Need(path: "write_timeout", roundTripCount: 10, value: { $0.dataPlane.writeTimeout }),
         Need(path: "read_timeout", roundTripCount: 5, value: { $0.dataPlane.readTimeout }),
         Need(
-            path: "hot_read_cache_ttl", roundTripCount: 4,
+            path: "near_cache_ttl", roundTripCount: 4,
             value: { $0.nearCache.capacity > 0 && !$0.readsFromPrimary ? $0.nearCache.lifetime : nil }),
         Need(
             path: "failure_timeout", roundTripCount: 2, value: { $0.membership.failureTimeout },

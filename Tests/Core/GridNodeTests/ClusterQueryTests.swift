@@ -229,7 +229,7 @@ struct ClusterQueryTests {
         #expect(syncStatuses.map(\.node) == (0..<3).map { identity($0).node })
         #expect(syncStatuses.map(\.syncStatus.wasSynced) == [false, true, false])
         #expect(
-            syncStatuses.map { $0.syncStatus.settledSlotCount == $0.syncStatus.ownedSlotCount } == [
+            syncStatuses.map { $0.syncStatus.syncedSlotCount == $0.syncStatus.ownedSlotCount } == [
                 false, true, false,
             ])
         #expect(Set(syncStatuses.map(\.syncStatus.placement)).count == 1)

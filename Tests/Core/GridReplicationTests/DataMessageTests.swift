@@ -220,10 +220,10 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
             .listed(page), .listed(KeyPage(isComplete: false)), .counted(1 << 40), .drawn(nil), .drawn([7]),
             .serves(nil), .adopted,
             .serves(NodeAddress("10.0.0.1:6379")),
-            .owns(SyncStatus(placement: .max, ownedSlotCount: 16_384, settledSlotCount: 3)),
+            .owns(SyncStatus(placement: .max, ownedSlotCount: 16_384, syncedSlotCount: 3)),
             .owns(
                 SyncStatus(
-                    placement: 1, ownedSlotCount: 0, settledSlotCount: 0, wasSynced: false, isLeaving: true,
+                    placement: 1, ownedSlotCount: 0, syncedSlotCount: 0, wasSynced: false, isLeaving: true,
                     expectsChange: true)),
         ]
     }()

@@ -154,7 +154,7 @@ struct EvictionTests {
         try store.put(value, bytes("\(gone)"), version(0))
         for number in 20_000..<25_000 { try store.put(value, bytes("\(number)"), version(0)) }
 
-        #expect(store.statistics.returnCount > 0)
+        #expect(store.statistics.ghostHitCount > 0)
         #expect(store.metadata(bytes("\(gone)")) != nil)
         store.checkInvariants()
     }

@@ -35,7 +35,7 @@ struct SharedCluster: SuiteTrait, TestScoping {
         for _ in 0..<600 where !isSynced {
             try await Task.sleep(for: .milliseconds(100))
             var counts: [Int] = []
-            for node in nodes { counts.append(try await settledSlotCount(at: node)) }
+            for node in nodes { counts.append(try await syncedSlotCount(at: node)) }
             isSynced = !counts.contains(0) && counts.reduce(0, +) == 16_384 * copyCount
         }
         try #require(isSynced, "the log is:\n\(nodes[0].log)")
@@ -55,7 +55,7 @@ struct SharedCluster: SuiteTrait, TestScoping {
     }
 
     /// Zero while the node misses a member or a slot.
-    private func settledSlotCount(at node: ServerProcess) async throws -> Int {
+    private func syncedSlotCount(at node: ServerProcess) async throws -> Int {
         let lines = await GridcachedTests.ask(try await node.httpAddress() + "/metrics").text
             .split(separator: "\n")
         func number(_ name: String) -> Int {

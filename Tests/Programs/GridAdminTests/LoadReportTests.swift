@@ -55,7 +55,7 @@ struct LoadReportTests {
             if !isComplete { cluster.advance(by: .milliseconds(100)) }
         }
         #expect(isComplete)
-        #expect((0..<3).reduce(0) { $0 + cluster[$1].cache.statistics.settledSlotCount } == 2 * 16_384)
+        #expect((0..<3).reduce(0) { $0 + cluster[$1].cache.statistics.syncedSlotCount } == 2 * 16_384)
     }
 
     @Test("What a program says of itself reaches the other members")

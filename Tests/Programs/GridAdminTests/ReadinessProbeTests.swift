@@ -11,7 +11,7 @@ struct ReadinessProbeTests {
         var statistics = GridCache.Statistics()
         statistics.isReady = isReady
         statistics.ownedSlotCount = owned
-        statistics.settledSlotCount = settled
+        statistics.syncedSlotCount = settled
         return statistics
     }
 
@@ -44,7 +44,7 @@ struct ReadinessProbeTests {
             MemberSyncStatus(
                 node: NodeID(name: "a", epoch: 1),
                 syncStatus: SyncStatus(
-                    placement: 1, ownedSlotCount: 9, settledSlotCount: 0, wasSynced: wasSynced))
+                    placement: 1, ownedSlotCount: 9, syncedSlotCount: 0, wasSynced: wasSynced))
         }
         let (probe, waiting) = (ReadinessProbe(), statistics(isReady: true, owned: 9, settled: 0))
 

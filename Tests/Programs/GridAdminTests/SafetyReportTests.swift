@@ -58,7 +58,7 @@ struct SafetyReportTests {
         cluster.advance(by: .seconds(30))
         let members = cluster[0].cache.members
         func syncStatus(_ index: Int, _ change: (inout SyncStatus) -> Void = { _ in }) -> MemberSyncStatus {
-            var syncStatus = SyncStatus(placement: 7, ownedSlotCount: 9, settledSlotCount: 9)
+            var syncStatus = SyncStatus(placement: 7, ownedSlotCount: 9, syncedSlotCount: 9)
             change(&syncStatus)
             return MemberSyncStatus(node: NodeID(name: members[index].name, epoch: 1), syncStatus: syncStatus)
         }
@@ -73,7 +73,7 @@ struct SafetyReportTests {
         #expect(obstacles(nil) == ["not all members replied; try again shortly"])
         #expect(
             obstacles([
-                syncStatus(0), syncStatus(1) { $0.settledSlotCount = 4 },
+                syncStatus(0), syncStatus(1) { $0.syncedSlotCount = 4 },
                 syncStatus(2) { $0.isLeaving = true },
             ])
                 == [

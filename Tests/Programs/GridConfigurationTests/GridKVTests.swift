@@ -31,7 +31,7 @@ struct GridKVTests {
                 "local_node_id = kv-1", "local_address = 127.0.0.1:9000", "seed_addrs = 127.0.0.1:9001",
                 "insecure = true", "gossip_interval = 300ms", "failure_timeout = 1s", "suspect_timeout = 2s",
                 "replica_count = 2", "virtual_nodes = 64", "batch_threshold = 10", "batch_window = 10ms",
-                "read_repair_rate_limit_per_sec = 20", "hot_cache_size = 4000", "hot_read_cache_ttl = 50ms",
+                "read_repair_rate_limit_per_sec = 20", "near_cache_size = 4000", "near_cache_ttl = 50ms",
                 "ttl = 1h",
                 "read_timeout = 4s", "write_timeout = 3s", "network.type = tcp",
                 "network.bind_addr = 0.0.0.0:9000",

@@ -57,8 +57,8 @@ struct MistakeTests {
                     + "found 'localhost'; add a port"
             ),
             (
-                "resp: {key_space_ttls: [\"16:5m\"]}",
-                "1:25: resp.key_space_ttls: expected a number from 1 to 15 and a duration, such as '1:10m', or 0 for "
+                "resp: {database_ttls: [\"16:5m\"]}",
+                "1:25: resp.database_ttls: expected a number from 1 to 15 and a duration, such as '1:10m', or 0 for "
                     + "none, found '16:5m'"
             ),
             (

@@ -188,7 +188,7 @@ struct ServerReportTests {
                     replicaCount: 3, virtualNodeCount: 256, maximumValueByteCount: 16 << 20)),
             boundAddress: address, maximumClientCount: 10, wall: WallTime(milliseconds: 1_000),
             uptime: .seconds(90_000), process: .current, server: ServerStatistics(), store: StoreStatistics(),
-            memoryLimitInBytes: 1 << 30, replica: ReplicaStatistics(), settledSlotCount: 0,
+            memoryLimitInBytes: 1 << 30, replica: ReplicaStatistics(), syncedSlotCount: 0,
             planes: DataPlaneStatistics(), overview: NodeOverview())
     }
 

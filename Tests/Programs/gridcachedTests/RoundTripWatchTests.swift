@@ -51,7 +51,7 @@ struct RoundTripWatchTests {
 
         configuration.member.nearCache.capacity = 1
         #expect(lines(50) == [])
-        #expect(lines(51).first?.contains("setting=hot_read_cache_ttl") == true)
+        #expect(lines(51).first?.contains("setting=near_cache_ttl") == true)
 
         configuration.member.readsFromPrimary = true
         #expect(lines(51).count == 1)

@@ -45,7 +45,7 @@ struct MemberReport {
     fileprivate var syncStatus: SyncStatus {
         var syncStatus = SyncStatus(
             placement: replica.ownership.table.fingerprint, ownedSlotCount: replica.slots.ownedCount,
-            settledSlotCount: replica.slots.syncedCount, wasSynced: replica.slots.wasSynced,
+            syncedSlotCount: replica.slots.syncedCount, wasSynced: replica.slots.wasSynced,
             isLeaving: replica.isLeaving || !replica.acceptsRequests,
             expectsChange: replica.isPlacementDue)
         syncStatus.lacksCopies = replica.slots.incompleteCount > 0

@@ -61,7 +61,7 @@ extension SyncStatus {
         self.init(
             placement: try reader.readUInt64(),
             ownedSlotCount: try reader.readCount(of: "owned slots", maximum: KeySlot.count),
-            settledSlotCount: try reader.readCount(of: "settled slots", maximum: KeySlot.count),
+            syncedSlotCount: try reader.readCount(of: "settled slots", maximum: KeySlot.count),
             wasSynced: flags & Flag.wasSynced != 0, isLeaving: flags & Flag.isLeaving != 0,
             expectsChange: flags & Flag.expectsChange != 0)
         (lacksCopies, lacksRoom) = (flags & Flag.lacksCopies != 0, flags & Flag.lacksRoom != 0)
@@ -72,7 +72,7 @@ extension SyncStatus {
         writer.write(flags)
         writer.write(placement)
         writer.writeCount(ownedSlotCount)
-        writer.writeCount(settledSlotCount)
+        writer.writeCount(syncedSlotCount)
     }
 
     private var flags: UInt8 {

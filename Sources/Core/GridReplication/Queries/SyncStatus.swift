@@ -8,7 +8,7 @@ package struct SyncStatus: Hashable, Sendable {
     package var placement: UInt64
     package var ownedSlotCount: Int
     /// How many of these it has received completely from those who had them before.
-    package var settledSlotCount: Int
+    package var syncedSlotCount: Int
     /// Whether it has ever had everything of a slot; members that start together have nothing to hand over.
     package var wasSynced: Bool
     /// Whether it takes no requests of its users any more, because it leaves.
@@ -23,12 +23,12 @@ package struct SyncStatus: Hashable, Sendable {
     package var hasOverflow = false
 
     package init(
-        placement: UInt64, ownedSlotCount: Int, settledSlotCount: Int, wasSynced: Bool = true,
+        placement: UInt64, ownedSlotCount: Int, syncedSlotCount: Int, wasSynced: Bool = true,
         isLeaving: Bool = false, expectsChange: Bool = false
     ) {
         self.placement = placement
         self.ownedSlotCount = ownedSlotCount
-        self.settledSlotCount = settledSlotCount
+        self.syncedSlotCount = syncedSlotCount
         self.wasSynced = wasSynced
         self.isLeaving = isLeaving
         self.expectsChange = expectsChange

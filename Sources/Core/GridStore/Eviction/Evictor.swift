@@ -60,7 +60,7 @@ struct Evictor {
     /// Only the counts of what went, and of what came back.
     private(set) var counts = StoreStatistics()
     /// What they were when shards were last compared.
-    private var compared = (evictionCount: UInt64(0), returnCount: UInt64(0))
+    private var compared = (evictionCount: UInt64(0), ghostHitCount: UInt64(0))
     private var probation = Probation()
     private var share = ProbationShare()
     private var reprieves = Reprieves()
@@ -98,11 +98,11 @@ struct Evictor {
     /// How short of memory the shard was since the last call.
     mutating func takePressure(liveEntryCount: Int) -> MemoryPressure {
         let evictionCount = Int(counts.evictionCount - compared.evictionCount)
-        let returnCount = Int(counts.returnCount - compared.returnCount)
-        compared = (counts.evictionCount, counts.returnCount)
+        let ghostHitCount = Int(counts.ghostHitCount - compared.ghostHitCount)
+        compared = (counts.evictionCount, counts.ghostHitCount)
         return MemoryPressure(
             evictionRate: evictionCount * 1_000_000 / (liveEntryCount + 1),
-            isRegretted: returnCount > evictionCount / 8)
+            isRegretted: ghostHitCount > evictionCount / 8)
     }
 
     /// The largest entry for which there can be room at the moment.
@@ -398,7 +398,7 @@ struct Evictor {
     mutating func newcomerMarks(_ fingerprint: KeyFingerprint) -> Entry.Marks {
         guard probation.isActive else { return .held }
         guard probation.recall(fingerprint.hash) else { return [.held, .newcomer] }
-        counts.returnCount += 1
+        counts.ghostHitCount += 1
         return .held
     }
 

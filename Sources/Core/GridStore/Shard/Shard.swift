@@ -513,7 +513,7 @@ struct Shard: ~Copyable {
         total.evictionCount += evictor.counts.evictionCount
         total.evictedTombstoneCount += evictor.counts.evictedTombstoneCount
         total.expirationCount += evictor.counts.expirationCount
-        total.returnCount += evictor.counts.returnCount
+        total.ghostHitCount += evictor.counts.ghostHitCount
         total.compressionSavedByteCount += table.sums.compressionSavedByteCount
     }
 

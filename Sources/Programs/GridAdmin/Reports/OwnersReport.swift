@@ -13,16 +13,16 @@ struct OwnersReport {
     let members: [GridCache.Member]
     let now: WallTime
 
-    /// Looks a key up; the parameter `key_space` names the one that Redis clients select.
+    /// Looks a key up; the parameter `database`, formerly `key_space`, names the one that Redis clients select.
     static func response(
         to request: HTTPRequest, encodedKey: Substring, at node: AdministeredNode
     ) async -> HTTPResponse {
         guard let name = PercentCoding.bytes(encodedKey), !name.isEmpty else {
             return .text(.badRequest, "the key is empty or not percent-encoded: '%' is %25")
         }
-        guard let number = Int64(request.parameters["key_space"] ?? "0"),
+        guard let number = Int64(request.parameters["database"] ?? request.parameters["key_space"] ?? "0"),
             let keySpace = KeySpace(number: number)
-        else { return .text(.badRequest, "key_space takes a number from 0 to \(KeySpace.count - 1)") }
+        else { return .text(.badRequest, "database takes a number from 0 to \(KeySpace.count - 1)") }
         let key = keySpace.name(of: name)
         let report = OwnersReport(
             slot: node.cache.placement(of: key).slot, copies: await node.driver.copies(of: key),

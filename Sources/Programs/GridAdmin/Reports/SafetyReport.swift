@@ -84,9 +84,9 @@ struct SafetyReport {
         if syncStatus.lacksRoom {
             return "'\(member.node.name)' may not evict, and has no memory for its share of this node's keys"
         }
-        guard syncStatus.settledSlotCount < syncStatus.ownedSlotCount else { return nil }
+        guard syncStatus.syncedSlotCount < syncStatus.ownedSlotCount else { return nil }
         return
-            "'\(member.node.name)' has synced \(syncStatus.settledSlotCount) of its "
+            "'\(member.node.name)' has synced \(syncStatus.syncedSlotCount) of its "
             + "\(syncStatus.ownedSlotCount) slots"
     }
 }

@@ -25,7 +25,8 @@ struct StatisticsReport {
             .init("hits", .number(cache.hitCount)),
             .init("misses", .number(cache.missCount)),
             .init("evictions", .number(cache.evictionCount)),
-            .init("returns", .number(cache.returnCount)),
+            .init("ghost_hits", .number(cache.ghostHitCount)),
+            .init("returns", .number(cache.ghostHitCount)),
             .init("expirations", .number(cache.expirationCount)),
             .init("accepted_writes", .number(cache.acceptedWriteCount)),
             .init("replicated_entries", .number(cache.replicatedEntryCount)),
@@ -34,7 +35,8 @@ struct StatisticsReport {
             .init("abandoned_copies", .number(cache.abandonedCopyCount)),
             .init("repaired_entries", .number(cache.repairedEntryCount)),
             .init("owned_slots", .number(cache.ownedSlotCount)),
-            .init("settled_slots", .number(cache.settledSlotCount)),
+            .init("synced_slots", .number(cache.syncedSlotCount)),
+            .init("settled_slots", .number(cache.syncedSlotCount)),
             .init("health_score", .number(cache.healthScore)),
             .init("clients", .number(clients?.connectedClientCount ?? 0)),
             .init("commands", .number(clients?.commandCount ?? 0)),
@@ -65,6 +67,7 @@ struct StatisticsReport {
         let path = space == .zero ? "/v1/keys/\(segment)" : "/v1/owners/\(segment)?key_space=\(space.number)"
         return .map([
             .init("key", .text(String(decoding: key, as: UTF8.self))),
+            .init("database", .number(space.number)),
             .init("key_space", .number(space.number)),
             .init("path", .text(path)),
             .init("share_per_thousand", .number(hotKey.sharePerThousand)),

@@ -11,7 +11,7 @@ struct SyncReport {
             .init("is_complete", .boolean(obstacles.isEmpty)),
             .init("is_new", .boolean(isNew)),
             .init("owned_slots", .number(syncStatuses.reduce(0) { $0 + $1.ownedSlotCount })),
-            .init("synced_slots", .number(syncStatuses.reduce(0) { $0 + $1.settledSlotCount })),
+            .init("synced_slots", .number(syncStatuses.reduce(0) { $0 + $1.syncedSlotCount })),
             .init("obstacles", .list(obstacles.map(DocumentValue.text))),
         ])
     }
@@ -36,9 +36,9 @@ struct SyncReport {
         guard let syncStatus = row.load?.health?.syncStatus else {
             return row.answer == nil ? "\(name) does not reply" : "\(name) is too old to tell"
         }
-        if syncStatus.settledSlotCount < syncStatus.ownedSlotCount {
+        if syncStatus.syncedSlotCount < syncStatus.ownedSlotCount {
             return
-                "\(name) has synced \(syncStatus.settledSlotCount) of its \(syncStatus.ownedSlotCount) slots"
+                "\(name) has synced \(syncStatus.syncedSlotCount) of its \(syncStatus.ownedSlotCount) slots"
         }
         if syncStatus.lacksCopies { return "\(name) has refused replicas because it is out of memory" }
         return syncStatus.hasOverflow ? "\(name) has writes that another owner has missed" : nil

@@ -63,11 +63,11 @@ final class ReadinessProbe: Sendable {
             let (seen, awaited) = (statistics.liveMemberCount, statistics.awaitedMemberCount)
             return "the node sees \(seen) of the \(seen + awaited) members that min_initial_members requires"
         }
-        if statistics.settledSlotCount == statistics.ownedSlotCount {
+        if statistics.syncedSlotCount == statistics.ownedSlotCount {
             wasSynchronised.store(true, ordering: .relaxed)
         }
         guard !wasSynchronised.load(ordering: .relaxed) else { return nil }
         return
-            "the node has synced \(statistics.settledSlotCount) of its \(statistics.ownedSlotCount) slots"
+            "the node has synced \(statistics.syncedSlotCount) of its \(statistics.ownedSlotCount) slots"
     }
 }

@@ -25,7 +25,7 @@ struct GridKVField: Sendable {
         GridKVField(
             path: "startup_grace_period",
             fate: .ignored(
-                "a node is ready once it has joined; membership.founder_grace limits its wait for seeds")),
+                "a node is ready once it has joined; membership.bootstrap_timeout limits its wait for seeds")),
         GridKVField(path: "disable_auth", fate: .disablesAuthentication),
         GridKVField(path: "network.max_idle", fate: .ignored(connections)),
         GridKVField(path: "network.max_conns", fate: .ignored(connections)),
@@ -40,9 +40,9 @@ struct GridKVField: Sendable {
         GridKVField(path: "log.no_caller", fate: .ignored("log lines never include a source location")),
     ]
 
-    /// The settings that GridKV has under the same name.
+    /// The settings that GridKV has under their present or their former name.
     static let sharedPaths = [
-        "local_node_id", "local_address", "seed_addrs", "ttl", "hot_read_cache_ttl", "hot_cache_size",
+        "local_node_id", "local_address", "seed_addrs", "ttl", "near_cache_ttl", "near_cache_size",
         "virtual_nodes", "replica_count", "read_repair_rate_limit_per_sec", "failure_timeout",
         "suspect_timeout",
         "gossip_interval", "read_timeout", "batch_threshold", "batch_window", "network.type",

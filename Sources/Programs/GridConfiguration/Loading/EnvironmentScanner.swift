@@ -29,7 +29,12 @@ struct EnvironmentScanner {
         let origin = SettingOrigin.environment(variable: name.clippedForMessage)
         if name == Self.fileVariable {
             filePath = text
-        } else if let index = Setting.all.firstIndex(where: { $0.environmentVariable == name }) {
+        } else if let index = Setting.index(named: name, spelling: Setting.environmentVariable) {
+            if let first = layer.assignments.first(where: { $0.index == index }) {
+                layer.problems.append(
+                    ConfigurationProblem(
+                        origin, "\(first.origin) is another name of this variable; set one of them"))
+            }
             layer.assignments.append(
                 SettingAssignment(index: index, input: DocumentNode(argument: text), origin: origin))
         } else if Self.isServiceLink(name, text) {

@@ -53,7 +53,7 @@ struct FlagScanner {
     }
 
     private mutating func scanSetting(_ name: String, _ inlineValue: String?) {
-        guard let index = Setting.all.firstIndex(where: { $0.flag == name }) else {
+        guard let index = Setting.index(named: name, spelling: Setting.flag) else {
             let all =
                 [Self.fileFlag, Self.helpFlag, Self.fullHelpFlag, Self.versionFlag] + Setting.all.map(\.flag)
             let advice = RedisDirective(named: name.dropFirst(2)).map {
@@ -66,6 +66,9 @@ struct FlagScanner {
         }
         let form = Setting.all[index].form
         guard let text = value(of: name, inline: inlineValue, isBoolean: form == .boolean) else { return }
+        if let first = layer.assignments.first(where: { $0.index == index }), first.origin != .flag(name) {
+            report(name, "\(first.origin) is another name of this flag; give one of them")
+        }
         layer.assignments.append(
             SettingAssignment(index: index, input: DocumentNode(argument: text), origin: .flag(name)))
     }

@@ -35,10 +35,10 @@ extension Setting {
             "resp.users_file", \.resp.usersFile, .optionalPath,
             "Redis ACL file, one user per line; when set, clients must authenticate."),
         Setting(
-            "resp.key_space_ttls", \.resp.keySpaceLifetimes, .keySpaceLifetimes,
+            "resp.database_ttls", \.resp.keySpaceLifetimes, .keySpaceLifetimes,
             "Default TTL per logical database (SELECT); unlisted databases use ttl."),
         Setting(
-            "resp.key_space_limits", \.resp.keySpaceLimits, .keySpaceLimits,
+            "resp.database_limits", \.resp.keySpaceLimits, .keySpaceLimits,
             "Memory limit per logical database on this node, above which its entries are evicted; use the "
                 + "same on all nodes."),
         Setting(

@@ -116,7 +116,7 @@ extension Setting {
             .duration(in: .milliseconds(1)...(.seconds(3_600))),
             "Maximum time a peer's clock may be ahead before its changes are rejected."),
         Setting(
-            "hand_over_mb_per_sec", \.replication.handoffMebibytesPerSecond,
+            "handoff_mb_per_sec", \.replication.handoffMebibytesPerSecond,
             .mebibytesPerSecond(in: 1...65_536),
             "Handoff rate limit per I/O thread, for slots and hints sent and for slots pulled from all "
                 + "peers combined; it also allows only one entry for every 600 bytes."),
@@ -125,14 +125,14 @@ extension Setting {
             .count(in: 0...1_000_000),
             "Maximum read repairs per second per I/O thread; 0 leaves all repair to anti-entropy."),
         Setting(
-            "hot_cache_size", \.member.nearCache.capacity, .count(in: 0...NearCacheSettings.maximumCapacity),
+            "near_cache_size", \.member.nearCache.capacity, .count(in: 0...NearCacheSettings.maximumCapacity),
             "Maximum number of entries in the near cache, which holds hot keys of other members; 0 "
                 + "disables it."),
         Setting(
-            "hot_cache_max_mb", \.member.nearCache.limitInMebibytes, .mebibytes(in: 0...1 << 20),
+            "near_cache_max_mb", \.member.nearCache.limitInMebibytes, .mebibytes(in: 0...1 << 20),
             "Memory limit of the near cache, up to 1/8 of storage.max_memory_mb; 0 for 1/32 of that."),
         Setting(
-            "hot_read_cache_ttl", \.member.nearCache.lifetime,
+            "near_cache_ttl", \.member.nearCache.lifetime,
             .duration(in: .milliseconds(1)...(.seconds(10))),
             "How long near cache entries are served after their owner has last shown that its "
                 + "invalidations arrive."),
@@ -210,7 +210,7 @@ extension Setting {
             .duration(in: .milliseconds(10)...(.seconds(3_600))),
             "Initial backoff between attempts to reach the seeds."),
         Setting(
-            "membership.founder_grace", \.membership.parameters.founderGracePeriod,
+            "membership.bootstrap_timeout", \.membership.parameters.founderGracePeriod,
             .duration(in: .milliseconds(10)...(.seconds(3_600))),
             "Bootstrap timeout: time to wait for a seed before serving as the first member."),
         Setting(

@@ -46,8 +46,13 @@ package struct Setting: Sendable {
         return (try? set(input, in: &configuration)) != nil
     }
 
-    /// The position of the setting called `path` in ``all``.
-    static func index(of path: String) -> Int? { all.firstIndex { $0.path == path } }
+    /// The position in ``all`` of the setting that is or was called `path`.
+    static func index(of path: String) -> Int? { index(named: path) { $0 } }
+
+    /// The same for another spelling of its path, such as its flag.
+    static func index(named name: String, spelling: (String) -> String) -> Int? {
+        all.firstIndex { spelling($0.path) == name || $0.formerPath.map(spelling) == name }
+    }
 
     /// The value in `configuration`, written as a flag would take it.
     package func text(of configuration: SidecarConfiguration) -> String { read(configuration) }
@@ -79,12 +84,29 @@ extension Setting {
     }
 
     /// The name on the command line: `--storage-max-memory-mb`.
-    package var flag: String {
+    package var flag: String { Self.flag(for: path) }
+
+    /// The name in the environment: `GRIDCACHE_STORAGE_MAX_MEMORY_MB`.
+    package var environmentVariable: String { Self.environmentVariable(for: path) }
+
+    static func flag(for path: String) -> String {
         "--" + path.map { $0 == "." || $0 == "_" ? "-" : String($0) }.joined()
     }
 
-    /// The name in the environment: `GRIDCACHE_STORAGE_MAX_MEMORY_MB`.
-    package var environmentVariable: String {
+    static func environmentVariable(for path: String) -> String {
         EnvironmentScanner.prefix + path.map { $0 == "." ? "_" : $0.uppercased() }.joined()
     }
+
+    /// The path in earlier releases, which files, flags and variables may still use.
+    var formerPath: String? { Self.formerPaths[path] }
+
+    private static let formerPaths = [
+        "near_cache_size": "hot_cache_size",
+        "near_cache_max_mb": "hot_cache_max_mb",
+        "near_cache_ttl": "hot_read_cache_ttl",
+        "handoff_mb_per_sec": "hand_over_mb_per_sec",
+        "membership.bootstrap_timeout": "membership.founder_grace",
+        "resp.database_ttls": "resp.key_space_ttls",
+        "resp.database_limits": "resp.key_space_limits",
+    ]
 }

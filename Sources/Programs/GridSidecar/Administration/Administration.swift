@@ -227,7 +227,7 @@ final class Administration: Sendable {
             expiringCounts: KeySpace.all.map(KeyCensus(of: node.replica.store).expiringCount),
             memoryLimitInBytes: node.replica.store.memoryLimitInBytes,
             evictionPolicy: node.replica.store.evictionPolicy,
-            replica: node.replica.statistics, settledSlotCount: node.replica.slots.syncedCount,
+            replica: node.replica.statistics, syncedSlotCount: node.replica.slots.syncedCount,
             crashCount: node.replica.ownership.crashCount, planes: planes, commands: commands,
             percentiles: percentiles.withLock { $0 },
             overview: node.overview, snapshots: node.snapshots?.statistics ?? SnapshotStatistics())

@@ -38,7 +38,7 @@ struct ServerSnapshot: Sendable {
     var evictionPolicy = EvictionPolicy.standard
     var replica: ReplicaStatistics
     /// How many slots this node owns and knows completely.
-    var settledSlotCount: Int
+    var syncedSlotCount: Int
     /// See ``GridNode/Ownership/crashCount``.
     var crashCount = 0
     var planes: DataPlaneStatistics

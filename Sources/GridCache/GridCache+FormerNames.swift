@@ -24,3 +24,17 @@ extension GridCache.Options {
         set { nearCacheLifetime = newValue }
     }
 }
+
+extension GridCache.Statistics {
+    /// The same as ``ghostHitCount``.
+    public var returnCount: UInt64 {
+        get { ghostHitCount }
+        set { ghostHitCount = newValue }
+    }
+
+    /// The same as ``syncedSlotCount``.
+    public var settledSlotCount: Int {
+        get { syncedSlotCount }
+        set { syncedSlotCount = newValue }
+    }
+}
