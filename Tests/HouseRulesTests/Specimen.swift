@@ -345,7 +345,7 @@ extension Specimen {
             """),
         Specimen(
             Rule.events, at: "Sources/Programs/gridcached/Daemon.swift",
-            with: ["Sources/GridCache/GridCache.docc/RunningTheSidecar.md": "| `node.ready` | It serves. |"],
+            with: ["Sources/GridCache/GridCache.docc/LogEvents.md": "| `node.ready` | It serves. |"],
             """
             log.write(LogEvent(.info, "node.ready").with("members", count))
             log.write(LogEvent(.info, "node.read"))✗

@@ -79,7 +79,7 @@ extension Scenario {
         ## Node settings
 
         The map `config` takes the settings of a `gridcached` file, with the same names, checks and defaults;
-        see <doc:RunningTheSidecar>. `gridsim run SCENARIO --config FILE` uses a production file unchanged,
+        see <doc:Deploying>. `gridsim run SCENARIO --config FILE` uses a production file unchanged,
         and its settings override the scenario's. Per-node and per-machine settings have no effect: identity,
         cluster name, zone, addresses, seeds, listeners, threads and logging. Without `--config`, a simulated
         node has 256 MiB (`storage.max_memory_mb`) in 4 shards (`storage.shard_count`). With it, those defaults are
@@ -88,7 +88,7 @@ extension Scenario {
 
         ## Recorded requests
 
-        `workload.trace` names a file in any format of <doc:CapacityPlanning>, of up to 256 MiB unpacked and a million
+        `workload.trace` names a file in any format of <doc:Sizing>, of up to 256 MiB unpacked and a million
         requests. In the `gridsim` format, times count from the start of the run. Other formats, and a trace that would end while the cluster starts,
         begin 5 s after the last node has started, or at `workload.from`; without times they have `workload.operations_per_second`. The trace's
         clients are spread over `workload.clients`. Keys that are small numbers keep them; others are numbered as they

@@ -43,9 +43,9 @@ extension Rule {
         "Every event that gridcached logs is explained",
         in: .swift(
             in: "Sources/Programs/gridcached", "Sources/Programs/GridAdmin", "Sources/Runtime/GridDriver"),
-        instead: "add it to the table of events in RunningTheSidecar.md"
+        instead: "add it to the table of events in LogEvents.md"
     ) { file, repository in
-        let page = repository["Sources/GridCache/GridCache.docc/RunningTheSidecar.md"]?.text ?? ""
+        let page = repository["Sources/GridCache/GridCache.docc/LogEvents.md"]?.text ?? ""
         return file.findings { code, index in
             code.tokens[index].kind == .string && code.reads("LogEvent", "(", ".", at: index - 5)
                 && !page.contains("`\(code[index].dropFirst())`")

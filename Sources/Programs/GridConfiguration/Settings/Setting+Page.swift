@@ -19,7 +19,7 @@ extension Setting {
         A dot in a name stands for nesting: `resp.bind_addr` is the key `bind_addr` under `resp`. The same setting is the flag
         `--resp-bind-addr` and the variable `GRIDCACHE_RESP_BIND_ADDR`. Flags override variables, which override the file.
         `gridcached check` validates a configuration, and `gridcached config show --origin` shows where each value was set.
-        See also <doc:RunningTheSidecar>. This page and `configs/sidecar/full-reference.yaml` are generated from the settings table.
+        See also <doc:Deploying>. This page and `configs/sidecar/full-reference.yaml` are generated from the settings table.
 
         ## Values
 
