@@ -301,8 +301,8 @@ let benchmarks: [Target] = [
         dependencies: [
             "GridAdmin", "GridCache", "GridCollections", "GridCommandLine", "GridCommands", "GridDeterminism",
             "GridDriver", "GridHTTPClient", "GridIdentity", "GridLink", "GridMembership", "GridNode",
-            "GridPlacement", "GridReplication", "GridRuntime", "GridSimulator", "GridStore", "GridTLS",
-            "GridTransport", "GridVersioning", "GridWire", quic,
+            "GridPlacement", "GridReplication", "GridRuntime", "GridSimulatedCluster", "GridSimulator",
+            "GridStore", "GridTLS", "GridTransport", "GridVersioning", "GridWire", quic,
         ],
         path: "Benchmarks/gridbench",
         swiftSettings: memorySafe),
@@ -310,9 +310,9 @@ let benchmarks: [Target] = [
         name: "gridfuzz",
         dependencies: [
             "GridCollections", "GridCommandLine", "GridCommands", "GridDeterminism", "GridIdentity",
-            "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridRuntime",
-            "GridRDB", "GridSnapshot", "GridStore", "GridTLS", "GridTransport", "GridVersioning", "GridWire",
-            quic,
+            "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridRDB", "GridReplication",
+            "GridRuntime", "GridSnapshot", "GridSnapshotFormat", "GridStore", "GridTLS", "GridTransport",
+            "GridVersioning", "GridWire", quic,
         ],
         path: "Benchmarks/gridfuzz",
         swiftSettings: memorySafe),
@@ -364,7 +364,7 @@ let testing: [Target] = [
         "Snapshots", "GridSnapshot",
         [
             "GridCollections", "GridDeterminism", "GridIdentity", "GridReplication", "GridSnapshot",
-            "GridStore", "GridVersioning", "GridWire",
+            "GridSnapshotFormat", "GridStore", "GridVersioning", "GridWire",
         ]),
     tests("Snapshots", "GridFolder", ["GridFolder", "GridSnapshotFormat"]),
     tests("Snapshots", "GridS3", ["GridS3", "GridSnapshotFormat"]),
@@ -391,8 +391,9 @@ let testing: [Target] = [
     tests(
         "Programs", "GridCommands",
         [
-            "GridCollections", "GridCommands", "GridDeterminism", "GridIdentity", "GridLink", "GridNode",
-            "GridPlacement", "GridRDB", "GridReplication", "GridStore", "GridVersioning",
+            "GridCollections", "GridCommands", "GridDeterminism", "GridIdentity", "GridLink",
+            "GridMonitoring", "GridNode", "GridPlacement", "GridRDB", "GridReplication", "GridStore",
+            "GridVersioning",
         ]),
     tests(
         "Programs", "GridSidecar",
@@ -448,9 +449,9 @@ let testing: [Target] = [
         name: "SimulationTests",
         dependencies: [
             "GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity", "GridMembership",
-            "GridNode", "GridPlanner", "GridReplication", "GridScenarioFiles", "GridSimulator",
-            "GridSnapshot",
-            "GridStore", "GridTraces", "GridVersioning", "GridYAML",
+            "GridNode", "GridPlanner", "GridReplication", "GridScenarioFiles", "GridSimulatedCluster",
+            "GridSimulator", "GridSnapshot", "GridSnapshotFormat", "GridStore", "GridTraces",
+            "GridVersioning", "GridYAML",
         ],
         path: "Tests/SimulationTests", swiftSettings: strict),
     .testTarget(

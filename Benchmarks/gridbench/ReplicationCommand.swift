@@ -74,7 +74,7 @@ struct ReplicationCommand {
             let number = UInt64(batches.count + 1)
             guard
                 outbox.writeBatch(
-                    number, from: sender.store, byteLimit: 256 << 10, into: &writer, settled: { $0 }) != nil
+                    number, from: sender.store, byteLimit: 256 << 10, into: &writer, synced: { $0 }) != nil
             else { break }
             batches.append(writer.takeBytes())
             outbox.confirm(number, at: wall)

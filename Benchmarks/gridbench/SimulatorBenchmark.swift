@@ -1,5 +1,6 @@
 import GridCommandLine
 import GridDeterminism
+import GridSimulatedCluster
 import GridSimulator
 
 /// How much virtual time of whole clusters passes in a second of one core, all checkers included.

@@ -2,7 +2,9 @@ import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridNode
+import GridReplication
 import GridSnapshot
+import GridSnapshotFormat
 import GridStore
 import GridWire
 

@@ -16,7 +16,7 @@ struct AcceptorTests {
     /// Lets strangers come from `hosts`, one after the other, and returns which of them were sent away or not let in.
     private func losers(among hosts: [String]) async throws -> [Int] {
         let strangers = try hosts.map { Stranger(try #require(NodeAddress(host: $0, port: 9))) }
-        let loop = EventLoop(name: "door")
+        let loop = GridRuntime.EventLoop(name: "door")
         try loop.start()
         defer { loop.stop() }
         let acceptor = try acceptor(on: loop, handshakeTimeout: .seconds(60))
@@ -30,7 +30,7 @@ struct AcceptorTests {
         }
     }
 
-    private func acceptor(on loop: EventLoop, handshakeTimeout: Duration) throws -> Acceptor {
+    private func acceptor(on loop: GridRuntime.EventLoop, handshakeTimeout: Duration) throws -> Acceptor {
         Acceptor(
             local: try quickOptions().runtimeConfiguration().node.identity, on: loop,
             allowance: ConnectionAllowance(maximumCount: 1_024), handshakeTimeout: handshakeTimeout)
@@ -65,7 +65,7 @@ struct AcceptorTests {
     @Test("A refused stranger that does not take the refusal keeps its place no longer than a silent one")
     func refused() async throws {
         let stranger = Stranger(try #require(NodeAddress("10.0.0.1:9")))
-        let loop = EventLoop(name: "door")
+        let loop = GridRuntime.EventLoop(name: "door")
         try loop.start()
         defer { loop.stop() }
         let acceptor = try acceptor(on: loop, handshakeTimeout: .milliseconds(20))
@@ -107,7 +107,7 @@ private final class Stranger: PeerStream, HandedOverStream, @unchecked Sendable 
         remoteAddress = address
     }
 
-    func adopt(on loop: EventLoop) -> any PeerStream {
+    func adopt(on loop: GridRuntime.EventLoop) -> any PeerStream {
         isServed = true
         return self
     }

@@ -6,6 +6,8 @@ import GridSimulator
 import GridVersioning
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("Checkers")
 struct CheckerTests {
     @Test("An acknowledged write is covered by its own version and by later ones only")

@@ -1,6 +1,8 @@
 import GridSimulator
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("Scenarios with collections")
 struct CollectionScenarioTests {
     @Test("Some clusters stay healthy, some are partitioned, and all have more nodes than copies")

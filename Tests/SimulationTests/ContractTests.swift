@@ -2,6 +2,7 @@ import GridDeterminism
 import GridReplication
 import Testing
 
+@testable import GridSimulatedCluster
 @testable import GridSimulator
 
 @Suite("Fault windows")

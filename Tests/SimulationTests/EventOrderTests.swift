@@ -2,6 +2,8 @@ import GridDeterminism
 import GridSimulator
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("The order of events")
 struct EventOrderTests {
     @Test("Events happen in the order of their times, and of their scheduling where times are equal")

@@ -3,6 +3,7 @@ import GridDocument
 import GridScenarioFiles
 import Testing
 
+@testable import GridSimulatedCluster
 @testable import GridSimulator
 
 @Suite("Faults")

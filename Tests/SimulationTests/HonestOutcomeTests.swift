@@ -2,6 +2,8 @@ import GridScenarioFiles
 import GridSimulator
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("What a run says of itself")
 struct HonestOutcomeTests {
     private func scenario(_ fields: String, trace: String = "") throws -> Scenario {

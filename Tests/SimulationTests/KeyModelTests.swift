@@ -4,6 +4,7 @@ import GridReplication
 import GridVersioning
 import Testing
 
+@testable import GridSimulatedCluster
 @testable import GridSimulator
 
 /// Feeds the model of one key with requests, a millisecond apart, and collects what it says.

@@ -5,6 +5,7 @@ import GridStore
 import GridVersioning
 import Testing
 
+@testable import GridSimulatedCluster
 @testable import GridSimulator
 
 @Suite("Changed keys at a peer")

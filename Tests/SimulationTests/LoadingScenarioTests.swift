@@ -1,6 +1,8 @@
 import GridSimulator
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("Scenarios with loaders")
 struct LoadingScenarioTests {
     @Test("Renewals, takeovers and failures of loads break no rule", arguments: UInt64(0)..<2)

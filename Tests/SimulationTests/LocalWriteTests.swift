@@ -3,6 +3,7 @@ import GridReplication
 import GridVersioning
 import Testing
 
+@testable import GridSimulatedCluster
 @testable import GridSimulator
 
 @Suite("Reading back writes of concern local")

@@ -4,7 +4,9 @@ import GridSnapshot
 import GridStore
 import Testing
 
+@testable import GridSimulatedCluster
 @testable import GridSimulator
+@testable import GridSnapshotFormat
 
 /// Four members have one copy of each key; three have room for all keys, and one has not.
 @Suite("Members that stop and start one after the other")

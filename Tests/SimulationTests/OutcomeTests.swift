@@ -6,6 +6,8 @@ import GridSimulator
 import GridVersioning
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("Outcomes")
 struct OutcomeTests {
     @Test("The hit ratio counts the answered reads of keys that had been written before")

@@ -4,6 +4,7 @@ import GridReplication
 import GridVersioning
 import Testing
 
+@testable import GridSimulatedCluster
 @testable import GridSimulator
 
 @Suite("Where versions come from")

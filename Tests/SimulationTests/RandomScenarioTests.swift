@@ -3,6 +3,8 @@ import GridMembership
 import GridSimulator
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("Random scenarios")
 struct RandomScenarioTests {
     @Test("A seed chooses the same scenario each time, and different seeds choose different ones")

@@ -2,6 +2,8 @@ import GridDeterminism
 import GridSimulator
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("Random streams")
 struct RandomStreamTests {
     @Test("Exponential durations have the mean that is asked for, and a third exceeds it")

@@ -2,6 +2,8 @@ import GridDeterminism
 import GridSimulator
 import Testing
 
+@testable import GridSimulatedCluster
+
 /// Runs a scenario and gives what was taken down.
 struct RecordedRun {
     let report: SimulationReport

@@ -4,6 +4,8 @@ import GridSimulator
 import GridVersioning
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("Recovery after a burst")
 struct RecoveryTests {
     /// Ten seconds with a burst in the fourth.

@@ -3,6 +3,8 @@ import GridDeterminism
 import GridSimulator
 import Testing
 
+@testable import GridSimulatedCluster
+
 #if canImport(FoundationXML)
     import FoundationXML
 #endif

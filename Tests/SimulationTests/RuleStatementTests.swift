@@ -1,6 +1,8 @@
 import GridSimulator
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("The wording of rules")
 struct RuleStatementTests {
     @Test("Replay files and traces name a rule as released versions did")

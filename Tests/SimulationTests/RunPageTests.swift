@@ -4,6 +4,8 @@ import GridSimulator
 import GridYAML
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("The page about a run")
 struct RunPageTests {
     private static let opening = "<script type=\"application/json\" id=\"run\">"

@@ -7,6 +7,8 @@ import GridScenarioFiles
 import GridSimulator
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("Configured members of scenarios")
 struct ScenarioConfigurationTests {
     @Test("A scenario takes the settings of gridcached, and the members get them")

@@ -1,5 +1,6 @@
 import Testing
 
+@testable import GridSimulatedCluster
 @testable import GridSimulator
 
 @Suite("The end of the faults")

@@ -2,6 +2,7 @@ import GridDocument
 import GridScenarioFiles
 import Testing
 
+@testable import GridSimulatedCluster
 @testable import GridSimulator
 
 @Suite("Shrinking and recording")

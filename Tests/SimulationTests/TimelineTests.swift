@@ -1,6 +1,7 @@
 import GridDeterminism
 import Testing
 
+@testable import GridSimulatedCluster
 @testable import GridSimulator
 
 @Suite("The account of a run")

@@ -6,6 +6,8 @@ import GridScenarioFiles
 import GridSimulator
 import Testing
 
+@testable import GridSimulatedCluster
+
 @Suite("Workloads")
 struct WorkloadTests {
     // The third rank is a third as likely as the first with a skew of one, and so on; the seventh likewise.

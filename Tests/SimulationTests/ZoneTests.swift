@@ -3,6 +3,7 @@ import GridReplication
 import GridStore
 import Testing
 
+@testable import GridSimulatedCluster
 @testable import GridSimulator
 
 @Suite("Simulated zones")
@@ -30,7 +31,7 @@ struct ZoneTests {
             nodes: {count: 4, zones: [p, q, r]}
             between_zones: {delay: 5ms, pairs: [{zones: [r, p], delay: 9ms}]}
             """)
-        let network = World(scenario, seed: 1).network
+        let network = World(scenario, seed: 1).cluster.network
 
         #expect(
             [(0, 3), (0, 1), (0, 2), (2, 0)].map { network[$0, $1].zoneDelay.wholeMilliseconds } == [
@@ -74,7 +75,7 @@ struct ZoneTests {
     @Test("Each kind of local write is answered within the zone, and read back at its node")
     func localWrites() throws {
         let world = World(try twoZones(workload: "keys: {count: 1}"), seed: 1)
-        world.startMembers()
+        world.cluster.startMembers()
         world.cluster.advance(by: .seconds(6))
         let label = EntryLabel(tags: [try #require(TagID(rawValue: 2))])
 

@@ -1,5 +1,6 @@
 import GridCache
 import GridDeterminism
+import GridSimulatedCluster
 import GridSimulator
 
 /// The calls of an app that caches user records: keys by Zipf 0.99, and values of about 290 bytes as JSON.

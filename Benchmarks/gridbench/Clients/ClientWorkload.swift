@@ -1,3 +1,4 @@
+import GridSimulatedCluster
 import GridSimulator
 
 /// Chooses what clients ask for, one request after the other.

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridSimulatedCluster
 import GridSimulator
 
 /// A sequence of keys that are asked for, as numbers; a key that is missing is stored at once.

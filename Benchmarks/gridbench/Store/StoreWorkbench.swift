@@ -2,6 +2,7 @@ import GridCollections
 import GridCommandLine
 import GridDeterminism
 import GridIdentity
+import GridSimulatedCluster
 import GridSimulator
 import GridStore
 import GridVersioning

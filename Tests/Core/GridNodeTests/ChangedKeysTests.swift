@@ -1,4 +1,5 @@
 import GridIdentity
+import GridReplication
 import GridVersioning
 import GridWire
 import Testing

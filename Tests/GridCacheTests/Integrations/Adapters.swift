@@ -37,9 +37,10 @@ struct GridVaporCache: Vapor.Cache {
     let eventLoop: any EventLoop
 
     func get<T: Decodable>(_ key: String, as type: T.Type) -> EventLoopFuture<T?> {
-        eventLoop.makeFutureWithTask { try await cache.get(key, as: Data.self) }.flatMapThrowing { json in
-            try json.map { try JSONDecoder().decode(T.self, from: $0) }
-        }
+        // It captures only the type, which Vapor does not require to be sendable.
+        nonisolated(unsafe) let decode = { (json: Data) in try JSONDecoder().decode(type, from: json) }
+        let json = eventLoop.makeFutureWithTask { try await cache.get(key, as: Data.self) }
+        return json.flatMapThrowing { try $0.map(decode) }
     }
 
     func set<T: Encodable>(_ key: String, to value: T?) -> EventLoopFuture<Void> {

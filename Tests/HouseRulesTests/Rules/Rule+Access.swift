@@ -13,7 +13,7 @@ extension Rule {
         "Only the libraries are public",
         in: .swift(in: "Sources", "Simulator", "Benchmarks", "Tests").excluding(
             "Sources/GridCache", "Sources/GridCacheConfiguration", "Sources/GridCacheTesting",
-            "Sources/GridCacheOperations", "Sources/GridCacheS3", "Simulator/GridSimulator"),
+            "Sources/GridCacheOperations", "Sources/GridCacheS3"),
         instead: "write `package` for what other modules need, and nothing or `private` otherwise",
         noToken: { code, index in
             switch code[index] {

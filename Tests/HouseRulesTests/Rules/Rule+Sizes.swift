@@ -28,7 +28,8 @@ extension Rule {
         LongType("GridCommands.CommandTable", atMost: 2_500, "static handlers that share no state"),
         LongType("GridSimulator.Inspector", atMost: 1_050, "feeds every checker from one view of the run"),
         LongType(
-            "GridSimulator.World", atMost: 2_000, "one event loop orders all members, clients and faults"),
+            "GridSimulatedCluster.SimulatedCluster", atMost: 1_700,
+            "one event loop orders all members and faults"),
     ]
 
     /// A nested type counts by itself, and so does the code of one file that is outside of any type.

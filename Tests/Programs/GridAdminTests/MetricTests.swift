@@ -97,11 +97,11 @@ struct MetricTests {
     @Test("Overflows of a replication queue are counted by peer")
     func overflows() async throws {
         var snapshot = try await Self.snapshot()
-        snapshot.cache.peers[1].overflowCount = 7
+        snapshot.member.cache.peers[1].overflowCount = 7
 
         let text = MetricsText.text(of: snapshot)
 
-        let peer = snapshot.cache.peers[1].memberName
+        let peer = snapshot.member.cache.peers[1].memberName
         #expect(text.contains("gridcache_replication_queue_overflows_total{peer=\"\(peer)\"} 7\n"))
     }
 
@@ -111,9 +111,9 @@ struct MetricTests {
         var snapshot = try await Self.snapshot()
         #expect(!MetricsText.text(of: snapshot).contains("peer_zone="))
 
-        snapshot.cache = cluster[0].cache.statistics
-        try #require(snapshot.cache.zones.count == 2)
-        snapshot.cache.zones[1].sentByteCount = 7
+        snapshot.member.cache = cluster[0].cache.statistics
+        try #require(snapshot.member.cache.zones.count == 2)
+        snapshot.member.cache.zones[1].sentByteCount = 7
         let text = MetricsText.text(of: snapshot)
 
         let labels = #"{peer_zone="we\"st",cross_zone="true"}"#

@@ -1,3 +1,4 @@
+import GridCache
 import GridDeterminism
 import GridDocument
 import Testing

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridMonitoring
 import GridReplication
 import Synchronization
 import Testing

@@ -1,4 +1,5 @@
 import GridAdmin
+import GridDriver
 import Testing
 
 @testable import gridcached

@@ -6,6 +6,7 @@ import GridVersioning
 import Testing
 
 @testable import GridSnapshot
+@testable import GridSnapshotFormat
 
 @Suite("The format of snapshots")
 struct FormatTests {

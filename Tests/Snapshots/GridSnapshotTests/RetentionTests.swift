@@ -8,6 +8,7 @@ import GridWire
 import Testing
 
 @testable import GridSnapshot
+@testable import GridSnapshotFormat
 
 @Suite("The retention of snapshots")
 struct RetentionTests {
