@@ -3,7 +3,10 @@ package import GridIdentity
 
 /// What decides which of two writes of one key wins: the later stamp, then the greater origin.
 ///
-/// Versions are compared whole. A replica, a repair and a hand-over keep the version that the write was given.
+/// Replication, repair and handoff keep the version that the write was given, so copying an entry never makes it newer.
+///
+/// Version vectors were rejected: they would take more memory than a small value does, and a cache has nobody to resolve the
+/// conflicts that they detect.
 @usableFromInline
 package struct Version: Hashable, Sendable {
     /// When the write was accepted, on the accepting node's hybrid clock.

@@ -26,10 +26,10 @@ struct RequestBatch: Sendable {
         case readOnlyScript = 5
         case script = 6
         case scriptAndCopy = 7
-        /// The entry node will keep a near copy, and wants news of the key.
+        /// A read for which the entry node will keep a near copy, and so wants invalidations of the key.
         case copyAtOwner = 8
         case copyAtPrimary = 9
-        /// No task, but an ``ForwardedRequestOptions/nearFloor`` for the one that follows.
+        /// Not a request of its own: it carries the ``ForwardedRequestOptions/nearFloor`` of the request that follows.
         case nearFloor = 10
 
         var wantsInvalidation: Bool { self == .copyAtOwner || self == .copyAtPrimary }
@@ -42,16 +42,16 @@ struct RequestBatch: Sendable {
 
     /// How the reply to a request begins; the numbers are part of the protocol.
     enum Reply: UInt8, Sendable {
-        /// Nothing was done: the request has to come on its own.
+        /// Nothing was done, and the entry node has to send the request on its own.
         case declined = 0
         case nothing = 1
-        /// A stored form.
+        /// A ``StoredForm`` follows.
         case held = 2
-        /// The length of the value, and a stored form with the part that was asked for.
+        /// The length of the value follows, and a ``StoredForm`` with the part that was asked for.
         case part = 3
-        /// An ``UpdateAnswer``, and a ``Copy``.
+        /// An ``UpdateAnswer`` and a ``Copy`` follow.
         case decided = 4
-        /// No reply, but the marks of the lineage, before the first old entry.
+        /// Not a reply of its own: the marks of the sender's partition history follow, once, before the first old entry.
         case marks = 5
         /// Nothing was done. The likely length of the reply follows; see ``RequestPostponement``.
         case postponed = 6
@@ -60,11 +60,11 @@ struct RequestBatch: Sendable {
     /// How an ``EntryNodeCopy`` begins; the numbers are part of the protocol.
     enum Copy: UInt8, Sendable {
         case none = 0
-        /// A stored form without bytes.
+        /// A ``StoredForm`` without the value follows.
         case asSent = 1
-        /// A stored form.
+        /// A ``StoredForm`` follows.
         case whole = 2
-        /// A ``ValueDelta``.
+        /// A ``ValueDelta`` follows.
         case delta = 3
     }
 
@@ -74,13 +74,13 @@ struct RequestBatch: Sendable {
         let task: Task
         /// The reservation in the near cache for the answer to a read.
         let ticket: NearCache.Ticket
-        /// Where they lie in ``keys`` and ``fields``.
+        /// Where the key lies in ``keys``, and the operand in ``fields``.
         let key: Range<Int>
         let operand: Range<Int>
     }
 
     static var maximumCount: Int { 128 }
-    /// A batch takes no more requests from so many bytes on, and none that is larger.
+    /// A batch of this many bytes is full, and a larger request is never batched.
     static var maximumByteCount: Int { 64 << 10 }
 
     private(set) var items: [Item] = []
@@ -90,12 +90,12 @@ struct RequestBatch: Sendable {
     private var floors: [(item: Int, floor: Version)] = []
     /// Whether a request may be hedged.
     private(set) var hasOwnerReads = false
-    /// What its receiver has to understand.
+    /// The capabilities that the receiver needs for this batch.
     private(set) var capabilities = Capabilities.requestBatches
 
     var byteCount: Int { keys.count + fields.count }
 
-    /// It is stored for `gridbench sessions`: a getter would copy the batch out of its list.
+    /// A stored property, because a getter would copy the batch out of its array, which shows in `gridbench sessions`.
     private(set) var isFull = false
 
     /// The next request is to be answered from the receiver's own copy, if that is not older than `floor`.
@@ -158,7 +158,7 @@ struct RequestBatch: Sendable {
         (isFull, hasOwnerReads, capabilities) = (false, false, .requestBatches)
     }
 
-    /// A request with bytes of its own.
+    /// Copies the request at `index` out of the batch, so that it can be sent on its own.
     func single(at index: Int, since start: Instant) -> SingleRequest {
         let item = items[index]
         return SingleRequest(
@@ -209,6 +209,6 @@ extension WireReader {
 }
 
 extension ValuePart {
-    /// For `gridbench sessions`: `==` of another module is a dynamic call.
+    /// The same as `== .whole`, which would be a dynamic call into another module and shows in `gridbench sessions`.
     var isWhole: Bool { @inline(__always) get { start == 0 && end == -1 } }
 }

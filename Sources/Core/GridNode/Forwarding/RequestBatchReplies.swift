@@ -9,19 +9,19 @@ import GridWire
 /// Reads the replies to one ``RequestBatch``, and hands them to the ``AnswerAdoption``.
 struct RequestBatchReplies {
     enum Outcome {
-        /// The user can be told this.
+        /// The final answer for the user.
         case told(CacheAnswer)
         /// Nothing was done, or the reply is of no use.
         case declined
-        /// Nothing was done, and the request has to be admitted by this length.
+        /// Nothing was done, and the request has to be admitted again for an answer of this length.
         case postponed(byteCount: Int)
-        /// The ``WriteCoordinator`` has to finish it: it has taken the request over, or has to fetch the new entry.
+        /// The ``WriteCoordinator`` has to finish the request, because it has taken it over or has to fetch the new entry.
         case unfinished(ForwardedAnswer, isMerged: Bool = false)
     }
 
     private let adoption: AnswerAdoption
     private let askedAt: WallTime
-    /// Whether the member may tell of old entries.
+    /// Whether this node accepts old entries from the member; see ``HistoryCheck``.
     private var isTrusted = true
 
     init(replica: Replica, askedAt: WallTime) {
@@ -29,7 +29,7 @@ struct RequestBatchReplies {
         self.askedAt = askedAt
     }
 
-    /// Has the entries fetched from memory that the copies in the next replies replace.
+    /// Prefetches the entries that the copies in the next replies will replace.
     func prefetch(for items: Span<RequestBatch.Item>) {
         var fingerprints = PrefetchGroup(repeating: .placeholder)
         var count = 0
@@ -41,7 +41,7 @@ struct RequestBatchReplies {
         fingerprints.prefetch(first: count, in: adoption.replica.store)
     }
 
-    /// Reads the next reply; unless it `isWanted` by the batcher, nobody is told of it here.
+    /// Reads the next reply; `isWanted` is `false` if the request has left the batch, so that the user is not answered from here.
     mutating func read(
         _ reader: inout WireReader, to item: RequestBatch.Item, key: Span<UInt8>, operand: Span<UInt8>,
         isWanted: Bool, at wall: WallTime
@@ -53,7 +53,7 @@ struct RequestBatchReplies {
             tag = try reader.readTag("batched reply")
         }
         let slot = item.request.fingerprint.slot
-        // What follows an ordered read must not see less.
+        // Drop the near copy, so that no later read sees an older value than the ordered read.
         if item.task == .orderedRead { adoption.replica.nearCache.removeCopy(ofKey: key) }
         switch (tag, item.request.action) {
         case (.declined, _):
@@ -114,7 +114,7 @@ struct RequestBatchReplies {
         throw .invalidValue(field: "batched reply", value: UInt64(tag.rawValue))
     }
 
-    /// The version that a write has made or found, as far as its answer or the copy behind that tells.
+    /// The version that a write has made or found, taken from its answer or else from the copy that follows the answer.
     private func version(of answer: CacheAnswer, followedBy reader: WireReader) throws(WireError) -> Version?
     {
         var ahead = reader
@@ -124,7 +124,7 @@ struct RequestBatchReplies {
         return try ahead.readMetadata().version
     }
 
-    /// Returns `false` when the copy needs a base that is not held here.
+    /// Returns `false` when the copy needs a base version that this node lacks.
     private func readCopy(
         _ reader: inout WireReader, ofKey key: Span<UInt8>, in slot: KeySlot, _ operand: Span<UInt8>,
         merges: Bool, at wall: WallTime
@@ -160,7 +160,7 @@ extension KeyRequest.Action {
         }
     }
 
-    /// Whether `answer` is of the kind that an update or a script gets, whatever a peer says.
+    /// Whether `answer` is of the kind that this update or script expects; a faulty peer may send any.
     @inline(__always)
     fileprivate func isAnswered(by answer: CacheAnswer) -> Bool {
         if case .update(let rule, _) = self { return rule.isAnswered(by: answer) }

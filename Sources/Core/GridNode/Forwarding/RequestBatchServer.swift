@@ -8,35 +8,36 @@ import GridWire
 
 /// Hands the requests of a ``RequestBatch`` to the ``Executor``, and answers them in one message.
 ///
-/// The replies wait while ``SharedPolls`` asks about keys that this node may have evicted. What this node has no time or room for is
-/// postponed. Whatever else cannot be answered at once is declined, and its sender goes on with a ``SingleRequest``.
+/// The replies wait while ``SharedPolls`` asks about keys that this node may have evicted. The server postpones requests for
+/// which it has no time or room. It declines any other that it cannot answer at once, and the sender repeats that as a
+/// ``SingleRequest``.
 struct RequestBatchServer: ~Copyable {
-    /// A batch whose replies are complete but for those that depend on a poll.
+    /// A batch whose replies are complete except for those that wait for ``SharedPolls``.
     struct Unfinished: Sendable {
         fileprivate let message: PeerMessage
         fileprivate let deadline: HybridTimestamp
         fileprivate let replies: [UInt8]
     }
 
-    /// From so many bytes of replies on the rest is declined: one more reply then still fits into a message.
+    /// Once the replies have this many bytes, the remaining requests are not served; one last reply still fits into a message.
     private static let maximumByteCount = 704 << 10
-    /// Once an event has lasted so long, the clock is read for every request and not for every group.
+    /// Once the current event has lasted this long, the clock is read for every request instead of every prefetch group.
     private static let slowNanoseconds: UInt64 = 10_000_000
 
     private let executor: Executor
     private let postponement: RequestPostponement
     private let clock: () -> Instant
     private var replies = WireWriter()
-    /// The requests that depend on a poll, each named by the offset in the replies where its own belongs.
+    /// The requests that wait for ``SharedPolls``; the ID of each is the offset in `replies` where its reply belongs.
     private var polled = RequestBatch()
     private var unfinished: Unfinished?
-    /// Those of this node's lineage, from before the store is looked at.
+    /// The marks of this node's partition history, read before any entry of the batch.
     private var marks: [PartitionHistory.Mark] = []
     private var hasToldMarks = false
     /// From when the rest of the batch is postponed, in nanoseconds of the monotonic clock.
     private var lateAt: UInt64 = 0
     private var isLate = false
-    /// The length of the latest reply to a request that was no plain read; the next one is taken to be like it.
+    /// The length of the latest reply to anything but a plain read, which serves as the estimate for the next one.
     private var decidedByteCount = 0
 
     private var replica: Replica { executor.replica }
@@ -46,7 +47,7 @@ struct RequestBatchServer: ~Copyable {
         (self.postponement, self.clock) = (postponement, clock)
     }
 
-    /// Returns whether ``takeUnfinished()`` has to follow.
+    /// Serves a batch; returns `true` if some requests wait for ``SharedPolls``, and the caller must call ``takeUnfinished()``.
     mutating func serve(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) -> Bool {
@@ -59,7 +60,7 @@ struct RequestBatchServer: ~Copyable {
             message.isClockAcceptable ? ExecutionGuard(deadline: deadline, now: now.instant) : nil
         var fingerprints = PrefetchGroup(repeating: .placeholder)
         replies.removeAll()
-        // A damaged batch may have left some.
+        // A malformed batch may have left requests behind.
         if !polled.items.isEmpty { polled.removeAll() }
         (marks, hasToldMarks) = (replica.historyCheck.marks, false)
         lateAt = postponement.lateTime(of: message, at: now)
@@ -88,12 +89,12 @@ struct RequestBatchServer: ~Copyable {
         return false
     }
 
-    /// The batch that was served last, and its requests that depend on a poll.
+    /// Returns the batch that was served last, and its requests that wait for ``SharedPolls``.
     mutating func takeUnfinished() -> (Unfinished, RequestBatch)? {
         unfinished.take().map { ($0, exchange(&polled, with: RequestBatch())) }
     }
 
-    /// Serves the requests of a batch that have waited for a poll, and replies; those without a `recovery` are declined.
+    /// Serves the requests that have waited for ``SharedPolls``, and replies; those without a `recovery` are declined.
     mutating func finish(
         _ batch: Unfinished, polled: borrowing RequestBatch, over rpc: inout PeerRPC, at now: Moment,
         recovery: (_ index: Int) -> ExecutionGuard.Recovery?
@@ -133,14 +134,14 @@ struct RequestBatchServer: ~Copyable {
 
     @inline(__always)
     private mutating func reply(to message: PeerMessage, over rpc: inout PeerRPC, at now: Moment) {
-        // Stamped only now: whoever writes because of a reply must not do so with an earlier stamp.
+        // The message is stamped only now, so that a write which one of its replies causes gets a later stamp than what was read.
         rpc.reply(kind: DataKind.requestBatchReply, to: message.header.request, on: message.link, at: now) {
             $0.writeBytes(replies.span)
         }
         if replies.count > RequestBatch.maximumByteCount { replies = WireWriter() }
     }
 
-    /// Leaves a gap in the replies for a request that only lacks a poll; returns whether it does.
+    /// Sets a request aside for ``SharedPolls`` if nothing else stops it; returns whether it did.
     @inline(never)
     private mutating func awaitsPoll(
         _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, wantsCopy: Bool,
@@ -180,7 +181,8 @@ struct RequestBatchServer: ~Copyable {
             let part = try reader.readValuePart()
             let source: ReadSource =
                 task.isOwnerRead || isNear ? .owners(.one) : task == .orderedRead ? .ordered : .primary
-            // Noted before the store is looked at, so that no change is missed. A member without an outbox gets no lease.
+            // The holder is recorded before the store is read, so that it misses no change. A member without an
+            // outbox gets no lease.
             if task.wantsInvalidation, isWelcome, let holder = rpc.outbox(behind: link, in: replica.ownership)
             {
                 replica.willBeCopied(key, by: holder)
@@ -278,7 +280,7 @@ struct RequestBatchServer: ~Copyable {
     }
 
     private var mayBePostponed: Bool {
-        // Mutating, or the whole server would be copied to lend it.
+        // The getter is mutating because a nonmutating one would copy the whole server.
         @inline(__always) mutating get { isLate || decidedByteCount > RequestPostponement.smallByteCount }
     }
 
@@ -289,7 +291,7 @@ struct RequestBatchServer: ~Copyable {
             && postpone(byteCount: decidedByteCount, on: link, of: links)
     }
 
-    /// Returns `false`, having written no reply, for a member of an older release.
+    /// Writes the reply `postponed`; returns `false`, having written nothing, if the peer does not support it.
     @inline(never)
     private mutating func postpone(byteCount: Int, on link: LinkID, of links: borrowing LinkTable) -> Bool {
         guard links.capabilities(of: link).contains(.postponements) else { return false }
@@ -302,7 +304,7 @@ struct RequestBatchServer: ~Copyable {
         write(answer, copying: nil, nil, ofKey: Span(), in: KeySlot(index: 0))
     }
 
-    /// Writes how a request was decided, and with a `version` the entry that it has made.
+    /// Writes the answer to an executed request and, if there is a `version`, a copy of the new entry.
     @inline(__always)
     private mutating func write(
         _ answer: CacheAnswer, copying version: Version?, _ delta: PriorVersion?, ofKey key: Span<UInt8>,

@@ -10,9 +10,9 @@ import GridWire
 
 /// Gathers the requests that a loop has for each owner, sends them as one ``RequestBatch``, and completes them from its replies.
 ///
-/// While all goes well it keeps only the batch, whose buffers it uses again. A request that is declined begins anew as a
-/// ``SingleRequest``. One whose member has stalled, or whose connection is lost, is adopted by the ``WriteCoordinator`` as if it had
-/// been sent on its own; a read that any owner may answer is hedged. A member that is merely busy keeps getting batches, since single
+/// Normally the batcher keeps only the batch, and reuses its buffers. A declined request starts again as a ``SingleRequest``. If
+/// the member stalls or the connection is lost, reads that any owner may answer are hedged, and the ``WriteCoordinator`` adopts
+/// the other requests as if each had been sent on its own. A member that is merely busy keeps getting batches, since single
 /// requests would cost both sides several times as much.
 struct RequestBatcher: ~Copyable {
     typealias Key = GenerationalTable<Pending>.Key
@@ -23,7 +23,7 @@ struct RequestBatcher: ~Copyable {
         let ownership: Ownership
         let node: UInt16
         let beganAt: Instant
-        /// What each request is waited for as, once the batch is overdue; empty before.
+        /// Which component looks after each request once the batch is overdue; empty before.
         var fates: [Fate] = []
         var request = PeerRequest.Key(rawValue: 0)
         var attempt = RequestForwarder.Dispatch(stamp: .zero, deadline: .zero, deadlineAt: .zero)
@@ -33,9 +33,9 @@ struct RequestBatcher: ~Copyable {
 
     enum Fate: Hashable, Sendable {
         case batched
-        /// It goes on as a read of its own.
+        /// The ``ReadCoordinator`` continues it as a single read.
         case hedged
-        /// It is an order whose answer is expected under this request.
+        /// The ``WriteCoordinator`` has adopted it, and expects its answer under this key.
         case adopted(PeerRequest.Key)
     }
 
@@ -50,12 +50,12 @@ struct RequestBatcher: ~Copyable {
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
     private var open: [Pending] = []
-    /// By the index of a member, where its latest batch was in ``open``.
+    /// For each member index, the position that its latest batch had in ``open``.
     private var positions: [Int] = []
     private var sent = GenerationalTable<Pending>()
     private var spares: [RequestBatch] = []
     private var timetable = Timetable<(key: Key, task: Task)>()
-    /// How many requests are under way, those that others have taken over not included.
+    /// How many requests are under way, without those that other components have taken over.
     private(set) var count = 0
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
@@ -112,9 +112,11 @@ struct RequestBatcher: ~Copyable {
         return true
     }
 
-    /// A batch has no ``ForwardedRequestOptions``: nobody here may wait for a change of the key, and no write of concern `local` may be overtaken.
+    /// Whether a request can travel in a batch, which carries no ``ForwardedRequestOptions``.
     ///
-    /// It is mutating, or the whole batcher would be copied to lend it.
+    /// It cannot if a client here waits for a change of the key, or if it could overtake a write of concern `local`.
+    ///
+    /// The method is mutating because a nonmutating one would copy the whole batcher.
     private mutating func isEligible(
         _ request: KeyRequest, key: Span<UInt8>, operandByteCount: Int, isNear: Bool, at wall: WallTime
     )
@@ -143,7 +145,8 @@ struct RequestBatcher: ~Copyable {
         return isNear || !replica.recentWrites.hasUnordered(at: wall)
     }
 
-    /// Whether a write of concern `local` to the key may still be on its way to the primary, from here or from another owner, or so may a stand-in's.
+    /// Whether a `local` write or a stand-in's write of the key may still be on its way to the primary, from
+    /// any owner or from here.
     @inline(never)
     private func mayOvertake(readOf key: Span<UInt8>) -> Bool {
         let ownership = replica.ownership
@@ -184,7 +187,7 @@ struct RequestBatcher: ~Copyable {
             rpc.links.capabilities(at: address)?.contains(pending.batch.capabilities) == true,
             !rpc.isStalled(address, at: now)
         else { return false }
-        // As for a single order: without another owner nobody could stand in.
+        // As for a single request, a sole owner gets the whole timeout, because no other member could stand in.
         let allowance =
             pending.ownership.table.ownerCount > 1 ? configuration.patience : configuration.writeTimeout - age
         let stamp = replica.clock.stamp(at: now.wall)
@@ -281,7 +284,7 @@ struct RequestBatcher: ~Copyable {
         }
     }
 
-    /// A batch will not be answered; `wasSent` tells whether it may have been carried out all the same.
+    /// Handles a batch that will get no answer; `wasSent` tells whether it may have been executed nonetheless.
     mutating func fail(
         _ key: Key, wasSent: Bool, _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator,
         over rpc: inout PeerRPC, at now: Moment
@@ -326,7 +329,8 @@ struct RequestBatcher: ~Copyable {
 
     // MARK: Giving requests up
 
-    /// They may be behind the same partition as the member of a batch, and a write has the time to wait for one silence only.
+    /// Probes the possible stand-ins early: they may be behind the same partition, and a write has no time to
+    /// wait for each in turn.
     private func probeStandIns(for pending: borrowing Pending, over rpc: inout PeerRPC, at now: Moment) {
         let ownership = pending.ownership
         var nodes: [UInt16] = []
@@ -343,7 +347,7 @@ struct RequestBatcher: ~Copyable {
         }
     }
 
-    /// Whether the requests of an overdue batch have to be looked after one by one; if not, that is checked again soon.
+    /// Whether an overdue batch has to be split into single requests; if not, schedules another check.
     private mutating func mustHandoff(
         _ pending: borrowing Pending, _ key: Key, over rpc: borrowing PeerRPC, at now: Moment
     )
@@ -384,7 +388,7 @@ struct RequestBatcher: ~Copyable {
         }
     }
 
-    /// Hedges the reads that any owner may answer and hands the other requests over, or does `only` one of the two.
+    /// Hedges the reads that any owner may answer and gives the rest to the ``WriteCoordinator``, or does `only` one of the two.
     private mutating func release(
         _ pending: inout Pending, from start: Int, only task: Task?, _ reads: inout ReadCoordinator,
         _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
@@ -415,7 +419,7 @@ struct RequestBatcher: ~Copyable {
             in: pending.ownership, pending.attempt, over: &rpc, at: now)
     }
 
-    /// Begins a request of which nothing has been done on its own.
+    /// Starts a request of the batch again as a ``SingleRequest``; it must not have changed anything yet.
     private mutating func begin(
         _ index: Int, of pending: borrowing Pending, isHedge: Bool = false,
         _ reads: inout ReadCoordinator,

@@ -10,8 +10,8 @@ import GridWire
 
 /// Asks the other owners, with one message to each, whether they hold any of the keys that a batch finds absent on a full primary.
 ///
-/// Mostly nobody does, as with a new lock or counter. Nothing has to be merged or vetoed then, and the requests are decided at once.
-/// Any other outcome leaves the request to a ``ReplicaQuery`` of its own.
+/// Usually none does, as with a new lock or counter. Nothing has to be merged or vetoed then, and the requests are executed at
+/// once. Any other request gets a ``ReplicaQuery`` of its own.
 struct SharedPolls: ~Copyable {
     typealias Key = GenerationalTable<Poll>.Key
 
@@ -34,9 +34,9 @@ struct SharedPolls: ~Copyable {
         let ownership: Ownership
         let stamp: HybridTimestamp
         let endsAt: Instant
-        /// Those that are not answered.
+        /// The questions that have no answer yet.
         var questions: [Question] = []
-        /// The positions of the keys that an owner holds, or may hold.
+        /// A bit for each position in the batch whose key another owner holds, or may hold.
         var doubtful: UInt128 = 0
     }
 
@@ -58,7 +58,7 @@ struct SharedPolls: ~Copyable {
         open.isEmpty ? timetable.next : min(timetable.next, open[0].since + configuration.probeDelay)
     }
 
-    /// Whether this node is the primary of a request's key, and could decide it if no other owner held that key.
+    /// Whether this node is the primary of a request's key, and could execute the request if no other owner held that key.
     static func mayDecide(_ request: KeyRequest, key: Span<UInt8>, at replica: Replica) -> Bool {
         let slot = request.fingerprint.slot
         switch request.action {
@@ -89,7 +89,7 @@ struct SharedPolls: ~Copyable {
 
     // MARK: Asking
 
-    /// Takes a request of a user that only lacks a poll; returns whether it does.
+    /// Takes a user's request if nothing but a possibly evicted key stops it; returns whether it did.
     @inline(never)
     mutating func take(
         _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID, at now: Moment,
@@ -105,7 +105,7 @@ struct SharedPolls: ~Copyable {
         return true
     }
 
-    /// Begins the polls for the requests of users that were taken.
+    /// Begins the polls for the users' requests that ``take(_:key:operand:named:at:into:)`` has collected.
     @inline(__always)
     mutating func dispatch(
         _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator,
@@ -165,7 +165,7 @@ struct SharedPolls: ~Copyable {
         return questions
     }
 
-    /// Returns `nil` for an owner of an older release, and for one whose answer would hold up the other replies of a batch.
+    /// Returns `nil` for an owner that lacks shared polls, or is so slow or distant that it would delay the whole batch.
     private func ask(
         _ question: Poll.Question, about batch: RequestBatch, _ key: Key, _ ownership: Ownership,
         over rpc: inout PeerRPC, at now: Moment
@@ -187,7 +187,7 @@ struct SharedPolls: ~Copyable {
 
     // MARK: Concluding
 
-    /// An owner has answered; a key for which `holdings` has no byte counts as held.
+    /// Takes an owner's answer; a key for which `holdings` has no byte counts as held.
     mutating func receive(
         _ holdings: Span<UInt8>, from node: UInt16, for key: Key, _ server: inout RequestBatchServer,
         _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
@@ -210,7 +210,7 @@ struct SharedPolls: ~Copyable {
     ) {
         while let key = timetable.takeDue(at: now.instant) {
             guard let poll = polls[key] else { continue }
-            // The poll that follows then knows of the silence in time.
+            // Probe now, so that the replica query that may follow finds out in time that the owner is silent.
             for question in poll.questions {
                 rpc.probe(poll.ownership.addresses[Int(question.node)], at: now)
             }
@@ -284,7 +284,7 @@ struct SharedPolls: ~Copyable {
 }
 
 extension SharedPolls.Poll {
-    /// The owner of a question will not answer.
+    /// Treats the keys of a question as possibly held, because the owner will not answer.
     fileprivate mutating func doubt(_ question: Question) {
         for index in question.indices { doubtful |= 1 << index }
     }

@@ -3,7 +3,9 @@ import GridPlacement
 import GridReplication
 import GridWire
 
-/// How orders and inquiries are spelled for a member, and which it cannot be sent; the one place that knows older releases for them.
+/// The wire format in which a member gets forwarded requests and replica queries.
+///
+/// All their differences between releases are handled here, including the operations that an older member cannot be sent.
 enum ForwardingDialect: Hashable, Sendable {
     case current
     /// Wire 1.0 has updates, transactions and reads instead, without deadlines, doubts and copies.
@@ -13,15 +15,15 @@ enum ForwardingDialect: Hashable, Sendable {
         self = rpc.member(node, of: ownership, supports: .ordering) ? .current : .wireOne
     }
 
-    /// That of a member which has sent a message of this kind.
+    /// The dialect of a member that has sent a message of this kind.
     init(kind: UInt8) { self = kind == DataKind.forwardedRequest ? .current : .wireOne }
 
-    /// Whether its member heeds the ``ForwardedRequestOptions``.
+    /// Whether the member understands the ``ForwardedRequestOptions``.
     var hasTerms: Bool { self == .current }
 
-    /// The answer in place of sending an order that the member would not understand; `nil` if it does.
+    /// The answer to give instead of sending a request that the member would not understand; `nil` if the request can be sent.
     ///
-    /// An order that `isInDoubt` gets ``ForwardedAnswer/inDoubt``.
+    /// A request that `isInDoubt` gets ``ForwardedAnswer/inDoubt`` if the member could not check for its earlier attempt.
     func refusal(
         of operation: KeyOperation, isInDoubt: Bool, by node: UInt16, in ownership: Ownership,
         over rpc: borrowing PeerRPC

@@ -1,12 +1,12 @@
 import GridReplication
 import GridWire
 
-// A member of wire 1.0 knows no orders and no inquiries. These translate them to its updates, transactions and reads, and back.
+// Wire 1.0 has no forwarded requests or replica queries. These methods translate them to its updates, transactions and reads.
 
 extension WireWriter {
-    /// Writes the request of wire 1.0 for the same, which has no deadline.
+    /// Writes the message as a request of wire 1.0, which has no deadline.
     ///
-    /// - Precondition: it is no read.
+    /// - Precondition: the operation is not a read.
     mutating func write(legacy message: ForwardedMessage) {
         write(message.concern.rawValue)
         switch message.operation {
@@ -18,7 +18,7 @@ extension WireWriter {
         if message.options.wantsInvalidation { write(UInt8(1)) }
     }
 
-    /// Such a member takes no answer but a decision and "not the owner".
+    /// Writes an answer of wire 1.0, which knows only a result and "not the owner".
     mutating func write(legacy answer: ForwardedAnswer) {
         guard case .decided(let decided, _) = answer else { return write(UpdateAnswer.notOwner) }
         write(UpdateAnswer.decided(decided.withoutLabels))
@@ -26,7 +26,7 @@ extension WireWriter {
 }
 
 extension WireReader {
-    /// Reads an update or a transaction of wire 1.0; one that was passed on is to be decided by its receiver.
+    /// Reads an update or a transaction of wire 1.0; if another member has passed it on, the receiver must execute it.
     @_lifetime(self: copy self)
     mutating func readLegacyForwardedMessage(kind: UInt8, timeout: Duration) throws(WireError)
         -> ForwardedMessage
@@ -46,7 +46,7 @@ extension WireReader {
         if case .decided(let answer) = try readUpdateAnswer() { .decided(answer) } else { .notPrimary }
     }
 
-    /// Reads the answer to the plain read that stands for an inquiry.
+    /// Reads the answer to the plain read that takes the place of a replica query.
     @_lifetime(self: copy self)
     mutating func readLegacyQueryResponse() throws(WireError) -> ReplicaQueryResponse {
         let (answer, _, marks) = (try readReplicaAnswer(), try readOwnerMark(), try readMarks())

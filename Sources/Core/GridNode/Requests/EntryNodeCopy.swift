@@ -3,18 +3,20 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// What an entry node that owns the key gets of the entry that its write has made, so that it reads its own writes.
+/// The form in which an entry node that owns the key gets the new entry back, so that it reads its own writes.
 enum EntryNodeCopy {
     /// Only the metadata: the value is the operand of the request.
     case asSent
     case whole
-    /// It has at most one piece, as members of 0.2.0 require; otherwise the entry node is offered the version, and waits for replication.
+    /// A delta of at most one piece, as members of 0.2.0 require.
+    ///
+    /// For a larger change it holds only the version, and the entry node waits for replication.
     case delta(ValueDelta)
 
     /// Calls `body` once, with the entry as it is now.
     ///
-    /// In place of one that was evicted, or has more than `room` bytes, it gets a tombstone: the entry node must not go on serving
-    /// what the write replaced.
+    /// If the entry was evicted, or has more than `room` bytes, `body` gets a tombstone instead, because the entry node must not
+    /// go on serving the value that the write replaced.
     @inline(__always)
     static func visit(
         _ version: Version, _ delta: PriorVersion?, ofKey key: Span<UInt8>, in slot: KeySlot, isOperand: Bool,

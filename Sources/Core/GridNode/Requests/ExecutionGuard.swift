@@ -3,9 +3,9 @@ import GridDeterminism
 import GridIdentity
 import GridVersioning
 
-/// The one rule for whether this node may decide a request from its own copy, and what the request brings along for it.
+/// Checks whether this node may execute a request on its own copy, and holds what the check needs to know of the request.
 ///
-/// A change asks within the lock of its shard. A read takes no lock, and asks before and after it looks at the store.
+/// A change runs the check under its shard lock. A read takes no lock, and runs it before and after it reads the store.
 struct ExecutionGuard {
     /// How a request depends on the entry.
     enum Access {
@@ -18,9 +18,9 @@ struct ExecutionGuard {
         var isWrite: Bool { self == .blindWrite || self == .conditionalWrite }
     }
 
-    /// Why nothing may be decided now; of several, the first one counts.
+    /// Why the request cannot be executed now; if several apply, the first case counts.
     enum Obstacle: Comparable, Error {
-        /// The deadline has passed, a flush or a refill is under way, or the poll is outdated.
+        /// The deadline has passed, a flush or a refill is under way, or the replica query is outdated.
         case again
         /// A transaction over several primaries has locked the key.
         case locked
@@ -32,7 +32,7 @@ struct ExecutionGuard {
         case inDoubt
     }
 
-    /// What is known of a request that has needed other members.
+    /// The extra state of a request that has had a replica query, or an earlier attempt with an unknown outcome.
     final class Recovery {
         let findings: ReplicaQuery.Findings?
         let earlierAttempt: EarlierAttempt?
@@ -50,11 +50,12 @@ struct ExecutionGuard {
         }
     }
 
-    /// Whether only the primary may decide; with the concern `local` any owner stamps a blind write, and reads a collection.
+    /// Whether only the primary may execute the request; with the concern `local` any owner stamps blind writes
+    /// and reads collections.
     var isOrdered = true
     /// No write gets a later stamp.
     var deadline = HybridTimestamp(packed: .max)
-    /// Zero for a caller without a monotonic clock, for whom no lock and no hold of a flush has run out.
+    /// The monotonic time; a caller without that clock passes zero, so that no key lock or flush hold counts as expired.
     var now = Instant.zero
     /// The transaction whose own locks do not count.
     var lockHolder: UInt64 = 0
@@ -62,7 +63,9 @@ struct ExecutionGuard {
 
     static var unordered: ExecutionGuard { @inline(__always) get { ExecutionGuard(isOrdered: false) } }
 
-    /// `held` is the version in the store; a request `lacksEntry` if it depends on one that may have been evicted.
+    /// Returns what stops the request, if anything.
+    ///
+    /// `held` is the version in the store. A request `lacksEntry` if it depends on an entry that may have been evicted.
     @inline(__always)
     func obstacle(
         to access: Access, ofKey key: Span<UInt8>, in slot: KeySlot, held: Version? = nil,
@@ -102,7 +105,8 @@ struct ExecutionGuard {
 }
 
 extension ExecutionGuard.Recovery {
-    /// Looks for the trace of an earlier attempt, and keeps the one that a write is about to cover.
+    /// Checks whether an earlier attempt may have written the key, and remembers another member's version
+    /// before a write replaces it.
     @inline(never)
     fileprivate func checkAttempts(
         _ access: ExecutionGuard.Access, ofKey key: Span<UInt8>, held: Version?, at replica: Replica,
@@ -114,7 +118,7 @@ extension ExecutionGuard.Recovery {
         {
             return .inDoubt
         }
-        // What another member has just written may be the first attempt of a request that is yet to come.
+        // Another member's recent write may be the first attempt of a request whose retry has yet to arrive.
         if findings != nil, access.isWrite, let held, held.origin != replica.origin,
             wall < held.timestamp.wall + writeTimeout * 2
         {

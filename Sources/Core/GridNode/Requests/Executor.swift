@@ -6,15 +6,15 @@ package import GridReplication
 package import GridStore
 package import GridVersioning
 
-/// Decides and applies a request for one key, on the thread of whoever asks: for clients, the library and peers.
+/// Executes a request for one key on the caller's thread, for clients, the library and peers.
 ///
-/// Key and operand are not copied on their way into the store. Where a method for users returns `nil` it has done nothing, and a
-/// ``DataPlane`` has to carry the request out. Outboxes whose flushers must be woken are added to `woken`.
+/// Key and operand are not copied on their way into the store. If a method for users returns `nil`, it has done nothing, and a
+/// ``DataPlane`` has to take the request. The methods add the outboxes whose flushers must be woken to `woken`.
 package struct Executor: Sendable {
     enum ReadResult: Equatable {
         case found
         case missing
-        /// Nothing is held, and this node has yet to receive the slot, or does not own it.
+        /// This node holds no entry, and either has yet to receive the slot or does not own it.
         case unsettled
         case obstructed(ExecutionGuard.Obstacle)
     }
@@ -60,7 +60,7 @@ package struct Executor: Sendable {
         }
     }
 
-    /// Decides a script or a conditional change of concern `one` as the primary.
+    /// Executes a script or a conditional change of concern `one` as the primary.
     func answer(
         _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, _ executionGuard: ExecutionGuard,
         at wall: WallTime,
@@ -116,7 +116,7 @@ package struct Executor: Sendable {
         }
     }
 
-    /// Decides an update, and leaves its result in `decision`; returns `false` when it has done nothing.
+    /// Executes an update, and leaves its result in `decision`; returns `false` when it has done nothing.
     package func execute(
         _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, _ concern: WriteConcern, waking woken: inout [Outbox]
@@ -139,9 +139,10 @@ package struct Executor: Sendable {
         return true
     }
 
-    /// The same for a value that is stored whatever there is, and expires in the future if at all; it reads no entry.
+    /// Executes a blind store whose expiry, if any, is in the future; it reads no entry, and returns `nil` when
+    /// it has done nothing.
     ///
-    /// It is static for `gridbench sessions`: making an executor retains the replica, and so does a closure that captures one.
+    /// It is static because making an executor, or a closure that captures one, retains the replica; see `gridbench sessions`.
     package static func store(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
         _ concern: WriteConcern, in replica: Replica, at wall: WallTime, waking woken: inout [Outbox]
@@ -161,7 +162,7 @@ package struct Executor: Sendable {
             ? store { stamp($0, in: $1, ExecutionGuard(), replica, at: $2) }
             : store { stamp($0, in: $1, .unordered, replica, at: $2) }
         guard let version = stored else { return nil }
-        // Asked after the entry was stored: whoever joins later finds it there.
+        // Checked after the entry is stored, so that a member which joins later gets the entry from the store.
         if !replica.slots.isAlone {
             try replica.replicate(version, nil, ofKey: key, in: slot, waking: &woken)
             Executor(replica).noteOwnWrite(in: slot, mayRemove: false, isOrdered: isOrdered, at: wall)
@@ -183,7 +184,7 @@ package struct Executor: Sendable {
         }
     }
 
-    /// Whether a blind write of this concern is the primary's to stamp.
+    /// Whether the primary has to stamp a blind write of this concern.
     @inline(__always)
     private static func isOrdered(_ concern: WriteConcern) -> Bool {
         concern != .local && !PlantedDefect.unorderedWrite.isPlanted
@@ -204,7 +205,7 @@ package struct Executor: Sendable {
     @inline(never)
     private func noteOwnWrite(in slot: KeySlot, mayRemove: Bool, isOrdered: Bool, at wall: WallTime) {
         if !isOrdered { replica.recentWrites.noteUnordered(at: wall) }
-        // The slot may have gone to somebody else just now, who then has to be read.
+        // The slot may just have moved to another member; reads then have to go to its primary.
         replica.recentWrites.noteWrite(
             in: slot, isCovered: replica.owns(slot) || replica.recentWrites.isByKey, mayRemove: mayRemove,
             at: wall)
@@ -229,14 +230,14 @@ package struct Executor: Sendable {
             executionGuard = .unordered
         case .primary: break
         case .ordered:
-            // Whoever reads so decides on a change.
+            // A change will depend on this read, so it waits for a refill as a change does.
             guard replica.noteAttempt(onKey: key) else { return .obstructed(.again) }
             isOrdered = true
         }
         if let obstacle = executionGuard.obstacle(to: .read, ofKey: key, in: slot, at: replica) {
             return .obstructed(obstacle)
         }
-        // Looked up before the store: what a handoff brings in between must not be reported as missing.
+        // Read before the store, so that an entry which a handoff delivers in between is not reported as missing.
         let (isSynced, isWhole) = (replica.isSynced(slot), part.isWhole)
         var held: Version?
         var isHeld =
@@ -268,7 +269,7 @@ package struct Executor: Sendable {
         return isHeld ? .found : isSynced || isOrdered ? .missing : .unsettled
     }
 
-    /// An update that is yet to be decided.
+    /// Makes the state for one execution of an update.
     @inline(__always)
     package func decision(_ rule: UpdateRule, at wall: WallTime) -> UpdateDecision {
         UpdateDecision(
@@ -306,7 +307,7 @@ package struct Executor: Sendable {
             return false
         }
         guard let version = decision.written else { return true }
-        // Asked after the entry was stored: whoever joins later finds it there.
+        // Checked after the entry is stored, so that a member which joins later gets the entry from the store.
         if !replica.slots.isAlone {
             try replica.replicate(version, decision.delta, ofKey: key, in: slot, waking: &woken)
         }
@@ -314,7 +315,7 @@ package struct Executor: Sendable {
         return true
     }
 
-    /// The same for a script on one key; it returns `nil` in that case.
+    /// Runs a script on one key and replicates its write, if it can be answered at once; otherwise returns `nil`.
     func execute(
         script: Span<UInt8>, isReadOnly: Bool, forKey key: Span<UInt8>, in slot: KeySlot,
         _ executionGuard: ExecutionGuard,
@@ -334,7 +335,8 @@ package struct Executor: Sendable {
         return outcome
     }
 
-    /// Whether a request is worth trying: a data plane says what is wrong with a key, and holds back answers under back-pressure.
+    /// Whether the fast path may try a request; a data plane has to report invalid keys, and to delay answers
+    /// under back-pressure.
     @inline(__always)
     private static func admits(
         _ key: Span<UInt8>, in slot: KeySlot, isOrdered: Bool, isWrite: Bool, _ replica: Replica,
@@ -346,7 +348,7 @@ package struct Executor: Sendable {
                 || replica.backPressure.percentage(in: slot, replica.ownership, at: wall) == 0)
     }
 
-    /// Decides an update within the lock of its shard, stores the result, and tells those at this node who follow the key.
+    /// Applies an update under its shard lock, and then notifies this node's watchers and blocked clients of the key.
     @inline(__always)
     func apply(
         _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
@@ -360,7 +362,7 @@ package struct Executor: Sendable {
         return obstacle
     }
 
-    /// The same without telling anybody, which must not happen within the lock of a shard.
+    /// Applies an update without notifying anybody, which must not happen under a shard lock.
     @inline(__always)
     func decide(
         _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
@@ -417,7 +419,7 @@ package struct Executor: Sendable {
         return change
     }
 
-    /// A counter at its bound is no longer written, and must not look idle to the eviction policy while it refuses requests.
+    /// Marks a counter at its bound as used: it is no longer written, but must not be evicted as idle while it refuses requests.
     @inline(never)
     private func noteUse(
         ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at wall: WallTime, within holding: HeldShard?
@@ -438,7 +440,8 @@ package struct Executor: Sendable {
         let report = try CollectionEntries(of: replica.store).operate(
             forKey: key, fingerprint, at: wall, operand: operand, countsAsRead: isRead, within: holding
         ) { head, held, isLive in
-            // Like any plain read, one of a collection may miss what was evicted here, but not what was refused.
+            // Like any plain read, a read of a collection may miss an entry that this node has evicted, but not
+            // one that it has refused.
             obstacle = executionGuard.obstacle(
                 to: isRead ? .read : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
                 lacksEntry: isRead

@@ -5,13 +5,13 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Runs a script at the primary of its keys: it reads them, and applies the changes at its end, all within the lock of their shard.
+/// Runs a script at the primary of its keys, holding their shard lock from the first read until its changes are applied.
 struct ScriptExecutor {
     typealias Outcome = TransactionExecutor.Outcome
 
     /// Why nothing was done.
     private enum Stop: Error {
-        /// The script has to run at the node of its client.
+        /// The script has to run at the entry node.
         case declined
         case obstructed(ExecutionGuard.Obstacle)
         case failed(OperationFailure)
@@ -21,14 +21,15 @@ struct ScriptExecutor {
     let executionGuard: ExecutionGuard
     let wall: WallTime
 
-    /// The outcome has an answer for each key, and then one that finds the result of the script.
+    /// Runs the script; the outcome has an answer for each key, and then a `found` answer whose value is the script's result.
     ///
     /// - Precondition: there are keys, all different and in `slot`.
     func execute(_ script: Span<UInt8>, isReadOnly: Bool, on keys: [[UInt8]], in slot: KeySlot)
         throws(OperationFailure) -> Result<Outcome, ExecutionGuard.Obstacle>
     {
         var (outcome, stop) = (Outcome(), Stop?.some(.declined))
-        // Before the shard is locked, because its own lock is held while others call the store.
+        // The runner is fetched before the shard is locked, because other threads call the store while they
+        // hold the lock of `clients`.
         if let runner = replica.clients.scriptRunner, replica.collections.isOpen {
             replica.store.hold(keys, in: slot, at: wall) { shard in
                 do throws(Stop) {
@@ -43,7 +44,7 @@ struct ScriptExecutor {
         case nil: break
         case .failed(let failure): throw failure
         case .obstructed(let obstacle): return .failure(obstacle)
-        // Whoever runs it in another way would not look for an earlier attempt.
+        // The entry node would then run the script itself, without checking whether an earlier attempt has been executed.
         case .declined: if executionGuard.recovery?.earlierAttempt != nil { return .failure(.inDoubt) }
         }
         for write in outcome.writes {
@@ -61,7 +62,7 @@ struct ScriptExecutor {
             keys: keys,
             entries: try read(keys, as: isReadOnly ? .isolatedRead : .conditionalWrite, within: shard),
             wall: wall, mayDiverge: CollectionEntries(of: replica.store).mayDiverge)
-        // A question that is not answered interrupts the script.
+        // If a read of a collection fails, the closure returns `nil`, which interrupts the script.
         let output = runner.run(script, input) { try? decide($0, within: shard).result.collection }
         guard let output, output.result.count <= replica.store.configuration.maximumValueByteCount,
             !isReadOnly || output.changes.isEmpty
@@ -107,7 +108,8 @@ struct ScriptExecutor {
         return entries
     }
 
-    /// An invalidation takes no lock of a shard, and must not seem to have come between two reads.
+    /// Drops the entries with invalidated tags in one step: an invalidation takes no shard lock, and must not
+    /// fall between two reads.
     private func dropInvalidated(among entries: inout [CacheAnswer]) {
         let labels = entries.map {
             if case .found(let entry) = $0 { entry.parsedLabel } else { EntryLabel?.none }
@@ -121,7 +123,8 @@ struct ScriptExecutor {
         }
     }
 
-    /// A flush or an invalidation takes no lock, and may have ended an entry meanwhile; then the script has to run again.
+    /// Applies the script's changes; if a flush or an invalidation, which take no lock, has ended an entry, the
+    /// script must run again.
     private func commit(
         _ output: ScriptRunner.Output, answering answers: inout [CacheAnswer], within shard: HeldShard
     )

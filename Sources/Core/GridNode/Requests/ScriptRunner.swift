@@ -6,7 +6,7 @@ package import GridStore
 package struct ScriptRunner: Sendable {
     package struct Input {
         package let keys: [[UInt8]]
-        /// What the keys hold; of a large collection only its outline.
+        /// The entries of the keys; a large collection comes as an outline, without its elements.
         package let entries: [CacheAnswer]
         package let wall: WallTime
         /// Whether removing a member that is not there leaves a record.
@@ -25,7 +25,7 @@ package struct ScriptRunner: Sendable {
         /// What the changes depend on, beside their own conditions.
         let requirements: [SlotTransaction.Requirement]
         let changes: [Change]
-        /// For the node that has sent the script.
+        /// The script's reply, encoded for the entry node.
         let result: [UInt8]
 
         package init(
@@ -41,9 +41,9 @@ package struct ScriptRunner: Sendable {
     /// Reads a collection under one of the keys; `nil` when it is gone.
     package typealias CollectionReader = (EntryUpdate) -> CollectionResult?
 
-    /// Returns `nil` when the script has to run at the node of its client.
+    /// Runs the script; returns `nil` when it has to run at the entry node.
     ///
-    /// It is called within the lock of their shard, so it must reach the store only through the reader.
+    /// It is called under the shard lock of the keys, so it must reach the store only through the reader.
     let run: @Sendable (_ script: Span<UInt8>, Input, CollectionReader) -> Output?
 
     package init(_ run: @escaping @Sendable (Span<UInt8>, Input, CollectionReader) -> Output?) {

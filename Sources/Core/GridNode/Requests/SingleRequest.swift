@@ -4,11 +4,11 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// A request of a user for one key that goes on its own: it does not fit into a ``RequestBatch``, or has failed in one.
+/// A user's request for one key that travels on its own, because a ``RequestBatch`` cannot carry it or has failed to.
 struct SingleRequest {
     /// What only some requests ask for.
     struct Options {
-        /// Nothing older will do.
+        /// The oldest version that the read may return.
         var floor: Version?
         /// See ``ForwardedRequestOptions/nearFloor``.
         var nearFloor: Version?
@@ -22,7 +22,7 @@ struct SingleRequest {
         /// See ``RequestPostponement``.
         var mayBePostponed = false
 
-        /// A batch asks for news only of a key that has a reservation in the near cache.
+        /// Whether a batch can carry these options; it asks for invalidations only of a key with a reservation in the near cache.
         func fitIntoBatch(withTicket hasTicket: Bool) -> Bool {
             floor == nil && trace == nil && !watches && (hasTicket || !wantsInvalidation)
         }
@@ -35,7 +35,7 @@ struct SingleRequest {
     let beganAt: Instant
     var options = Options()
 
-    /// Begins it with the time that it has left; a read has waited for the `avoided` member in vain.
+    /// Begins the request with the time that it has left; `avoided` is a member that a read has already waited for.
     func begin(
         avoiding avoided: NodeAddress? = nil, at replica: Replica, _ configuration: DataPlaneConfiguration,
         _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
@@ -56,7 +56,7 @@ struct SingleRequest {
             over: &rpc, at: now)
     }
 
-    /// The request as the primary is to decide it.
+    /// The request in the form in which it is forwarded to the primary.
     func forwarded(_ configuration: DataPlaneConfiguration) -> ForwardedRequest {
         let operation: KeyOperation
         var concern = WriteConcern.one

@@ -5,7 +5,7 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Decides and applies a ``SlotTransaction`` within the locks of its shards, with no other write in between.
+/// Executes a ``SlotTransaction`` under the locks of its shards, with no other write in between.
 struct TransactionExecutor {
     struct Outcome {
         /// What came of each step; `nil` when nothing was done, because a requirement did not hold or a script cannot run here.
@@ -17,12 +17,12 @@ struct TransactionExecutor {
     let replica: Replica
     let executionGuard: ExecutionGuard
     let wall: WallTime
-    /// The answers have hardly more bytes of values than this.
+    /// The limit on the bytes of values in the answers, which they can exceed by one value.
     let maximumAnswerByteCount: Int
 
     private var store: ShardedStore { replica.store }
 
-    /// A step that fails changes nothing; the others are carried out all the same.
+    /// Executes the transaction; a step that fails changes nothing, and the other steps still run.
     ///
     /// It `isValidated` if its requirements were checked when its keys were locked.
     func execute(_ transaction: SlotTransaction, isValidated: Bool = false) throws(OperationFailure)
@@ -42,7 +42,7 @@ struct TransactionExecutor {
         return result
     }
 
-    /// The same without telling those at this node who follow the keys.
+    /// Executes the transaction without notifying this node's watchers and blocked clients.
     func decide(_ transaction: SlotTransaction, isValidated: Bool = false, within holding: HeldShard?)
         throws(OperationFailure) -> Result<Outcome, ExecutionGuard.Obstacle>
     {
@@ -54,7 +54,7 @@ struct TransactionExecutor {
             transaction, watching: replica.watchedAbsences, validatedIn: isValidated ? store : nil, at: wall,
             maximumValueByteCount: store.configuration.maximumValueByteCount,
             maximumAnswerByteCount: maximumAnswerByteCount)
-        // Once a step has been taken it is too late to find that a later one lacks its entry.
+        // All keys are checked for evicted entries first, because a step that has been applied cannot be undone.
         let consulted =
             replica.losses.mayHideAny(in: transaction.slots, of: store) ? operation.consultedKeys : []
         let looks = (consulted + (executionGuard.recovery == nil ? [] : transaction.keys)).map {
@@ -82,7 +82,7 @@ struct TransactionExecutor {
                     at: replica)
                 return .none
             })
-        // Locks without requirements look at no entry.
+        // A request that only takes locks, without requirements, visits no entry, so the guard has not been checked yet.
         if !isChecked {
             obstacle = executionGuard.obstacle(to: access, ofKeys: transaction.keys, at: replica)
         }
@@ -95,7 +95,9 @@ struct TransactionExecutor {
         return .success(Outcome(answers: answers, writes: writes))
     }
 
-    /// Whether a transaction is admitted as a whole; one with several primaries is asked about when it locks, and then commits at all.
+    /// Whether the store has room for the whole transaction.
+    ///
+    /// One over several primaries is checked when it takes its locks, so that no primary refuses its commit.
     private func hasRoom(for transaction: SlotTransaction) -> Bool {
         let admission = Admission(of: store)
         guard admission.isSelective else { return true }

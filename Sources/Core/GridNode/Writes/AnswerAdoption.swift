@@ -4,16 +4,18 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Takes the answer to a forwarded request into the entry node, so that it reads its own writes.
+/// Applies the answer to a forwarded request at the entry node, so that this node reads its own writes.
 struct AnswerAdoption {
     let replica: Replica
 
-    /// Whether this node has to hold a new entry of the slot before its user is told.
+    /// Whether this node must store a new entry of the slot before it answers the user.
     ///
-    /// Note the write among the ``RecentWrites`` first: a slot that is gained meanwhile is then read at its primary.
+    /// Record the write in ``RecentWrites`` first. If this node gains the slot meanwhile, its reads then go to the primary.
     func merges(_ slot: KeySlot) -> Bool { replica.owns(slot) && !PlantedDefect.unappliedOwnWrite.isPlanted }
 
-    /// Notes the version that this node's users must read from now on, if writes are noted by key; `nil` if only the primary knows it.
+    /// Records the oldest version that this node's users may read from now on, if writes are recorded by key.
+    ///
+    /// Pass `nil` if only the primary knows the version; this node's clock then serves as the bound.
     func note(_ version: Version?, for key: KeyFingerprint, at wall: WallTime) {
         guard replica.recentWrites.isByKey else { return }
         replica.recentWrites.note(
@@ -21,7 +23,7 @@ struct AnswerAdoption {
             for: key, at: wall)
     }
 
-    /// Merges an ``EntryNodeCopy`` that is no delta; returns `false` when it is a patch whose base is not held here.
+    /// Merges an ``EntryNodeCopy`` that is not a delta; returns `false` for a patch whose base version this node lacks.
     func merge(
         _ metadata: EntryMetadata, _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot,
         at wall: WallTime
@@ -31,8 +33,9 @@ struct AnswerAdoption {
 
     /// Whether a read has to be repeated, because this node would report a miss that the primary's next answer could contradict.
     ///
-    /// The entry has expired on its way, and may have been renewed; or a flush or an invalidation has come here first. One that the
-    /// primary has missed by a fault is not waited for: the caller says whether it still `awaitsFences`.
+    /// Either the entry has expired in transit, and the primary may have renewed it, or a flush or a tag invalidation has reached
+    /// this node before the primary. A fault can make the primary miss a fence, so the caller limits that wait with
+    /// `awaitsFences`.
     func isOvertaken(
         _ form: StoredForm, ofKey key: Span<UInt8>, askedAt: WallTime, awaitsFences: Bool, at wall: WallTime
     ) -> Bool {
@@ -40,29 +43,31 @@ struct AnswerAdoption {
             && (!form.metadata.isLive(at: wall) || awaitsFences && replica.isFenced(form, ofKey: key))
     }
 
-    /// An ordered read has found `form`: what follows must not see less.
+    /// Stores the entry that an ordered read has found if this node owns the slot, so that later reads see nothing older.
     func keep(_ form: StoredForm, ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) {
         if replica.owns(slot) {
             _ = merge(form.metadata, form.bytes.span, forKey: key, in: slot, at: wall)
         }
     }
 
-    /// Tells those at this node who follow the key of a write that another member has decided; a merge tells the watchers itself.
+    /// Notifies this node's blocked clients and watchers of a write that another member has executed.
+    ///
+    /// If the entry `isMerged`, the merge has notified the watchers already.
     func announce(_ answer: CacheAnswer, ofKey key: Span<UInt8>, isMerged: Bool, wakesWaiters: Bool = true) {
         guard _slowPath(replica.audience.exists) else { return }
-        // The first step of a script with one key is what it has made of that.
+        // For a script with one key, the first step holds the change of that key.
         if case .decided(let steps?) = answer {
             return announce(steps[0], ofKey: key, isMerged: isMerged, wakesWaiters: wakesWaiters)
         }
-        // A blocked client must not be woken by its own attempt that has found nothing.
+        // A blocked client must not be woken by its own attempt, which found nothing.
         if wakesWaiters, !answer.leavesCollectionUnchanged { replica.waits.noteChange(ofKey: key) }
         guard case .updated(let result) = answer, let version = result.version else { return }
         if !isMerged { replica.changeWatch.noteChange(ofKey: key, to: version) }
     }
 
-    // MARK: Orders
+    // MARK: Forwarded requests
 
-    /// Lets every reader at this node see what its user is about to be told of an order; returns that.
+    /// Makes the outcome of a forwarded request visible to every reader at this node, and returns the answer for the user.
     func adopt(
         _ answer: ForwardedAnswer, of forwarded: borrowing ForwardedRequest, isDecidedHere: Bool,
         at wall: WallTime
@@ -112,7 +117,7 @@ struct AnswerAdoption {
         }
     }
 
-    /// Without zones a write is noted by key only if a stand-in may have decided it.
+    /// Records the versions of a write that a stand-in may have executed; without zones no other write is recorded by key.
     private func noteStandIn(
         _ answer: ForwardedAnswer, of forwarded: borrowing ForwardedRequest, at wall: WallTime
     ) {
@@ -122,7 +127,7 @@ struct AnswerAdoption {
                 let version = decided.version(atStep: step)
             else { continue }
             replica.recentWrites.note(version, for: replica.fingerprint(of: key.span), at: wall)
-            // It keeps reads out of request batches, whose replies are not compared with the version.
+            // This keeps reads out of request batches, whose replies are not compared with the version.
             replica.recentWrites.noteUnordered(at: wall)
         }
     }
@@ -134,7 +139,7 @@ struct AnswerAdoption {
             note(form?.metadata.version, for: replica.fingerprint(of: key.span), at: wall)
         }
         guard case .decided(let decided, let copies) = answer, operation.isUpdate else { return }
-        // A later order must not overtake the write on its way from the near owner to the primary.
+        // A later request must not overtake the write on its way from the near owner to the primary.
         if forwarded.options.nearFloor != nil { replica.recentWrites.noteUnordered(at: wall) }
         for step in 0..<operation.stepCount {
             guard let update = operation.update(atStep: step), !update.isRead else { continue }
@@ -144,7 +149,9 @@ struct AnswerAdoption {
         }
     }
 
-    /// What the primary has found counts, not this node's clock or fences: the primary checks the watch, and answers the reads before.
+    /// Makes the answer to `WATCH` from what the primary has found, ignoring this node's clock and fences.
+    ///
+    /// The primary checks the watch later, and it also answers the reads that precede the transaction.
     private func watched(_ held: EntryMetadata?, absentSince: HybridTimestamp?) -> CacheAnswer {
         if let absentSince {
             let version = Version(timestamp: absentSince, origin: replica.origin)
@@ -154,7 +161,7 @@ struct AnswerAdoption {
         return .found(FoundEntry(value: [], version: held.version, expiry: held.expiry))
     }
 
-    /// Whether this node's copy includes what `answer` reports; `nil` unless the decision has one key, which holds a large string here.
+    /// Whether this node's copy is at least as new as `answer`; `nil` unless the operation's only key holds a large string here.
     func holdsLargeString(of operation: KeyOperation, asNewAs answer: CacheAnswer) -> Bool? {
         let key = operation.key
         guard operation.keys.allSatisfy({ $0 == key }),
@@ -169,7 +176,7 @@ struct AnswerAdoption {
         return isAsNew
     }
 
-    /// Merges the copies that are patches or deltas; returns `false` when one does not follow what is held here.
+    /// Merges the copies that are patches or deltas; returns `false` when this node lacks the base version of one.
     func mergeDifferences(
         among copies: [OrderedCopy], of forwarded: borrowing ForwardedRequest, at wall: WallTime
     ) -> Bool {
@@ -180,7 +187,7 @@ struct AnswerAdoption {
         return true
     }
 
-    /// Returns `false` when the copy needs a base that is not held here.
+    /// Returns `false` when the copy needs a base version that this node lacks.
     private func merge(_ copy: OrderedCopy, of forwarded: borrowing ForwardedRequest, at wall: WallTime)
         -> Bool
     {
@@ -196,14 +203,14 @@ struct AnswerAdoption {
 }
 
 extension CacheAnswer {
-    /// The same if what was found is only a part of a value of that length; `nil` for the whole.
+    /// This answer, marked as holding only a part of a value of `byteCount` bytes; `nil` means the whole value.
     func asPart(ofByteCount byteCount: Int?) -> CacheAnswer {
         guard case .found(var entry) = self else { return self }
         entry.wholeByteCount = byteCount
         return .found(entry)
     }
 
-    /// The version that an update has made, or has found and reported; only a transaction has other steps than 0.
+    /// The version that an update has written, or has found and reported; `step` is 0 except in a transaction.
     func version(atStep step: Int) -> Version? {
         switch self {
         case .updated(let result): result.version ?? result.previous?.version
@@ -214,6 +221,7 @@ extension CacheAnswer {
 }
 
 extension UpdateRule {
-    /// Whether it may leave a tombstone of which its answer does not tell; a copy of the entry does.
+    /// Whether the update may leave a tombstone whose version is missing from its answer, and comes only with a
+    /// copy of the entry.
     var hidesVersion: Bool { action == .delete && !isBlind }
 }

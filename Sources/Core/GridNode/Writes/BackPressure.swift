@@ -4,22 +4,23 @@ import GridPlacement
 import GridReplication
 private import Synchronization
 
-/// Slows writers down to the pace of an owner that takes changes, but more slowly than they are made.
+/// Slows writers down when another owner accepts their changes more slowly than they make them.
 ///
-/// A write is made at once, so the order of writes stays. Its answer is held back, the longer the fuller the outbox is; writers that
-/// wait for their answers then come to rest at the rate at which it empties. See <doc:Replication>.
+/// The write is applied at once, which keeps the order of writes. Only its answer is delayed, and the fuller the outbox, the
+/// longer the delay. Writers that wait for their answers thus settle at the rate at which the outbox drains. See
+/// <doc:Replication>.
 final class BackPressure: Sendable {
-    /// An owner that confirms nothing for so long is not slow but gone.
+    /// An owner that confirms nothing for this long counts as gone, and no longer slows writers down.
     private static let patience = Duration.seconds(1)
 
-    /// Until when there may be pressure, in milliseconds of the wall clock: mostly there is none, and a write pays for one look.
+    /// Until when there may be pressure, in wall-clock milliseconds; usually there is none, and a write costs one atomic load.
     private let end = Atomic<UInt64>(0)
 
     /// Whether any write may have to wait.
     @inline(__always)
     func isPossible(at wall: WallTime) -> Bool { wall.milliseconds < end.load(ordering: .relaxed) }
 
-    /// The owner behind an outbox has just confirmed a batch.
+    /// Checks an outbox for pressure after its peer has confirmed a batch.
     func observe(_ outbox: Outbox, at wall: WallTime) {
         guard outbox.pressure(confirmingSince: wall) > 0 else { return }
         end.store((wall + Self.patience).milliseconds, ordering: .relaxed)

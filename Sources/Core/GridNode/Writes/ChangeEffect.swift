@@ -1,17 +1,17 @@
 import GridReplication
 
-/// What a write at the primary amounts to for those who follow its key.
+/// The effect of a write at the primary, as watchers and blocked clients of its key see it.
 enum ChangeEffect: Hashable, Sendable {
     case stored
     case deleted
     /// The TTL ran out on the way to the primary, so the key was deleted at once.
     case expired
-    /// A delete that found no value: a member out of reach may have had one, so only watchers of changes are told.
+    /// A delete found no value; only watchers of changes are notified, because an unreachable member may have held one.
     case deletedNothing
-    /// A lease or a cached absence has come or gone.
+    /// Nothing that clients can read has changed, as when a lease or a cached absence is stored or removed.
     case unseen
 
-    /// Whether a client can read something else than before.
+    /// Whether the write changes what a client reads.
     var isVisible: Bool { self == .stored || self == .deleted || self == .expired }
 
     /// What watchers of changes are told.

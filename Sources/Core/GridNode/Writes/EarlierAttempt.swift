@@ -2,14 +2,15 @@ import GridIdentity
 import GridPlacement
 import GridVersioning
 
-/// An attempt of an order whose outcome is unknown: it tells which versions that attempt may have written.
+/// An attempt of a forwarded request whose outcome is unknown, and the versions that it may have written.
 struct EarlierAttempt: Sendable {
     private let doubt: ForwardedRequestOptions.Doubt
-    /// A member that has left, or that is not the primary here, may have passed the order on to any other.
+    /// Whether the member that got the attempt may have forwarded it, because it has left or is not the primary
+    /// in this node's view.
     private let mayHavePassedOn: Bool
     private let local: OriginTag
 
-    /// `nil` when the order has had no such attempt.
+    /// Returns `nil` when the request has had no attempt with an unknown outcome.
     init?(of forwarded: borrowing ForwardedRequest, at replica: Replica) {
         guard let doubt = forwarded.history.doubt(inheriting: forwarded.options) else { return nil }
         let (ownership, slot) = (replica.ownership, forwarded.slot)
@@ -20,7 +21,10 @@ struct EarlierAttempt: Sendable {
             : !replica.completeness.absentees.contains { OriginTag(of: $0) == doubt.suspect }
     }
 
-    /// A version of a third member may have covered that of the attempt; what this node covers, it remembers in ``CoveredVersions``.
+    /// Whether the attempt may have written `version`, or a version that `version` has replaced.
+    ///
+    /// A third member's write may have replaced the attempt's. This node's own writes do not count, because it keeps the versions
+    /// that they replace in ``CoveredVersions``.
     func mayHaveWritten(_ version: Version?) -> Bool {
         guard let version else { return false }
         return (mayHavePassedOn || version.origin == doubt.suspect || version.origin != local)

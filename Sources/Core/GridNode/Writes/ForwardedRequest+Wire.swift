@@ -5,17 +5,20 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// An order as it travels.
+/// A forwarded request in its wire format.
 ///
 ///     ┌─────────┬───────┬──────┬──────────┬─────────┬─────────────┬─────────┬─────────┬──────┬──────────┐
-///     │ concern │ flags │ hops │ deadline │ timeout │ passed over │ [doubt] │ [floor] │ kind │ decision │
+///     │ concern │ flags │ hops │ deadline │ timeout │ passed over │ [doubt] │ [floor] │ kind │ payload  │
 ///     │ 1       │ 1     │ 1    │ 8        │ ms      │ counted, 4  │ 4 + 8   │ 12      │ 1    │          │
 ///     └─────────┴───────┴──────┴──────────┴─────────┴─────────────┴─────────┴─────────┴──────┴──────────┘
+///
+/// `kind` and `payload` encode the ``KeyOperation``. ``ForwardedRequestOptions`` explains the flags, and the fields that the
+/// flags `hasDoubt` and `hasNearFloor` add.
 struct ForwardedMessage: Hashable, Sendable {
     let operation: KeyOperation
     let concern: WriteConcern
     let options: ForwardedRequestOptions
-    /// For how long the sender still waits.
+    /// How much longer the sender waits for the answer.
     let timeout: Duration
 }
 
@@ -130,7 +133,7 @@ extension WireWriter {
 }
 
 extension WireReader {
-    /// How many owners an order may have passed over.
+    /// How many owners a request may list as passed over.
     private static var maximumPassedOverCount: Int { 64 }
 
     @_lifetime(self: copy self)

@@ -5,7 +5,7 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// A decision on its way through this node, from whoever asked for it to the member that makes it.
+/// An operation on its way through this node, from the user or peer that asked for it to the member that executes it.
 struct ForwardedRequest: Sendable {
     /// Who waits for the answer.
     enum Client: Hashable, Sendable {
@@ -21,11 +21,11 @@ struct ForwardedRequest: Sendable {
     let beganAt: Instant
     let endsAt: Instant
     var options: ForwardedRequestOptions
-    /// What an ``RequestForwarder`` has tried so far.
+    /// What the ``RequestForwarder`` has tried so far.
     var history = RequestForwarder.History()
-    /// Its name among the ``LockWaits``, if it has waited there.
+    /// The request's ticket in ``LockWaits``, if it has waited for a key lock.
     var lockTicket: UInt64?
-    /// Entries of other owners that a full store holds beyond its limit until the order ends.
+    /// Entries from other owners that a full store holds beyond its memory limit until the request ends.
     var borrowed: [(key: [UInt8], version: Version)] = []
 
     init(
@@ -54,77 +54,81 @@ struct ForwardedRequest: Sendable {
     }
 }
 
-/// What the sender of an order asks of its receiver beside the decision.
+/// What the sender of a forwarded request tells the receiver besides the operation.
 struct ForwardedRequestOptions: Hashable, Sendable {
-    /// That a member may have made the decision already, without its answer having arrived.
+    /// Names an earlier attempt that got no answer, and so may have been executed by the member `suspect`.
     struct Doubt: Hashable, Sendable {
         let suspect: OriginTag
-        /// When it was sent there.
+        /// When the attempt was sent.
         let since: HybridTimestamp
     }
 
-    /// The order gets no later stamp than this.
+    /// The receiver must not give the request's writes a later timestamp than this.
     ///
-    /// The sender turns to a stand-in only when its own clock has passed it. So what a paused primary decides afterwards loses.
+    /// The sender turns to a stand-in only when its own clock has passed the deadline. A write that a paused primary finishes
+    /// afterwards therefore loses to the stand-in's.
     var deadline = HybridTimestamp(packed: .max)
-    /// How often the order has been passed on.
+    /// How often members have passed the request on.
     var hopCount: UInt8 = 0
-    /// The owners that the sender has tried in vain.
+    /// The owners that the sender has tried without success.
     var passedOver: [OriginTag] = []
     var doubt: Doubt?
-    /// Whether any owner is to decide, whoever else claims the slot: the members have disagreed for too long.
+    /// Whether any owner must execute the request, even if another member claims to be the primary.
+    ///
+    /// The sender sets this when the members have disagreed on the primary for half of the write timeout.
     var insists = false
     /// Whether the entry node owns the key, and wants the new entry with the answer.
     var wantsCopies = false
-    /// Whether a delta will do for that.
+    /// Whether the entry node accepts a delta in place of the whole entry.
     var takesDeltas = false
     /// Whether the entry node keeps a copy without owning the key, and wants to hear when it changes.
     var wantsInvalidation = false
-    /// Whether somebody at the entry node waits for a load of the key, and is to be woken when it changes.
+    /// Whether a client of the entry node waits for a load or a collection under the key, and must be woken when it changes.
     var awaitsChange = false
     /// Whether a read of an absent key is to be answered with the stamp of its absence; see ``WatchedAbsences``.
     var watches = false
-    /// If there is one, the receiver decides from its own copy in place of the primary, once that is no older; see ``NearRoute``.
+    /// If set, the receiver executes the request in place of the primary, once its copy has at least this
+    /// version; see ``NearRoute``.
     var nearFloor: Version?
     /// What a plain read needs of the value.
     var part = ValuePart.whole
 }
 
-/// An entry that a decision made, for an entry node that is an owner.
+/// An entry that an operation has written, as it is sent back to an entry node that owns the key.
 struct OrderedCopy: Hashable, Sendable {
     /// The step of the transaction that made it; 0 for an update.
     let step: Int
     let metadata: EntryMetadata
-    /// The value as stored; `nil` when it is the one that the step brought along.
+    /// The value as stored; `nil` when it is the value that the request contained.
     let bytes: [UInt8]?
-    /// In place of the bytes.
+    /// The changed bytes, sent in place of `bytes`.
     var delta: ValueDelta?
 }
 
-/// What came of an order.
+/// The outcome of a forwarded request.
 enum ForwardedAnswer: Hashable, Sendable {
     case decided(CacheAnswer, copies: [OrderedCopy] = [])
-    /// What the primary holds of a key that is read; an old entry comes with the marks of its lineage.
+    /// The primary's entry for a key that is read; an old entry comes with the marks of the primary's partition history.
     ///
     /// With a `wholeByteCount` the entry has only the ``ForwardedRequestOptions/part`` of its value.
     case read(
         StoredForm?, marks: [PartitionHistory.Mark], absentSince: HybridTimestamp? = nil,
         wholeByteCount: Int? = nil)
-    /// The primary holds nothing of a key that is read, and has yet to receive the slot: others have to be asked.
+    /// The receiver cannot answer from its copy, as when it has yet to receive the slot, so other members have to be asked.
     case unsettled
     /// Nothing was done, and the same member may be asked again: the deadline had passed, or the slot was busy.
     case again
     /// Nothing was done, because the members disagree about who is the primary.
     case notPrimary
-    /// Nothing was done this time, but the suspect of the ``ForwardedRequestOptions/doubt`` may have done it before.
+    /// Nothing was done this time, but the earlier attempt that ``ForwardedRequestOptions/doubt`` names may have been executed.
     case inDoubt
 
-    /// The answer to an order whose fate is unknown.
+    /// The answer to a request whose outcome is unknown.
     static func timedOut(silent: [NodeID]) -> ForwardedAnswer {
         .decided(.failed(.timedOut(answered: 0, required: 1, silent: silent)))
     }
 
-    /// The answer as `node` passes it on: a primary may have waited for the very member that asked it.
+    /// This answer without `node` among the silent members: the primary may have waited for the very node that asked it.
     func withoutBlame(on node: NodeID) -> ForwardedAnswer {
         guard case .decided(.failed(.timedOut(let answered, let required, let silent)), let copies) = self
         else { return self }
@@ -134,15 +138,15 @@ enum ForwardedAnswer: Hashable, Sendable {
     }
 }
 
-/// What is to happen to an order next; the parts of a ``WriteCoordinator`` hand it to each other so.
+/// What happens next to a forwarded request; the components of a ``WriteCoordinator`` return it to pass the request on.
 enum ForwardingStep: Sendable {
-    /// Find the member that decides; a `rival` has just claimed to be it.
+    /// Find the member that executes the request; `rival` is a member that has just claimed to be the primary.
     case route(ForwardedRequest, rival: UInt16? = nil)
-    /// Decide here, with what a poll has found if there was one.
+    /// Execute the request here, with the findings of a replica query if there was one.
     case decide(ForwardedRequest, after: ReplicaQuery.Findings? = nil)
-    /// Read the new entries from the member that has decided, then answer.
+    /// Fetch the new entries from the member that has executed the request, then answer.
     case fetchCopies(ForwardedRequest, CacheAnswer, from: NodeID)
-    /// It was decided here: answer, at the pace of the slowest owner.
+    /// This node has executed the request: answer, after the delay that ``BackPressure`` demands.
     case pace(ForwardedRequest, ForwardedAnswer)
     /// Try again, or pass the refusal on.
     case retry(ForwardedRequest, after: ForwardedAnswer)

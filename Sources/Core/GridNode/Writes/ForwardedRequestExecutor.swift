@@ -5,9 +5,9 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Decides changes against the entries that this node holds, once it may, and says what the entry node gets of them.
+/// Executes forwarded requests on this node's entries, and prepares the copies that the entry node gets back.
 struct ForwardedRequestExecutor: Sendable {
-    /// A write that was decided here, and has yet to be replicated.
+    /// A write that this node has executed, and has yet to replicate.
     struct DecidedWrite: Sendable {
         /// The step of the transaction that made it; 0 for an update.
         let step: Int
@@ -15,14 +15,14 @@ struct ForwardedRequestExecutor: Sendable {
         let write: Replica.AcceptedWrite
     }
 
-    /// How an update or a transaction was decided here.
+    /// The answer and the writes of an update or a transaction that this node has executed.
     struct Applied: Sendable {
         let answer: CacheAnswer
         /// In the order in which they were made.
         let writes: [DecidedWrite]
     }
 
-    /// What came of trying to decide an order here.
+    /// The result of trying to execute a request on this node.
     enum Outcome: Sendable {
         case made(Applied)
         case read(ForwardedAnswer)
@@ -52,7 +52,7 @@ struct ForwardedRequestExecutor: Sendable {
     private var store: ShardedStore { replica.store }
     private var primaryState: PrimaryState { replica.primaryState }
 
-    /// How long a lock lasts: so much shorter than the write timeout that a change which waits for it still succeeds.
+    /// How long a key lock lasts; it ends early enough that a change which waits for it still meets the write timeout.
     private let lockTime: Duration
     private let writeTimeout: Duration
 
@@ -62,7 +62,7 @@ struct ForwardedRequestExecutor: Sendable {
         lockTime = PlantedDefect.endlessLock.isPlanted ? .seconds(3_600) : writeTimeout * 2 / 3
     }
 
-    /// Decides an order if this node is sure of its copy, or has just polled the witnesses.
+    /// Executes a request if this node can trust its own copy, or has just run a replica query.
     func execute(
         _ forwarded: borrowing ForwardedRequest, after findings: ReplicaQuery.Findings?, at now: Moment
     )
@@ -87,7 +87,8 @@ struct ForwardedRequestExecutor: Sendable {
         if takesLocks, findings == nil, !transaction.slots.allSatisfy(primaryState.confirmed.contains) {
             return .needs(.takeover)
         }
-        // A waiter renews its lock with its next attempt. Those of a crashed coordinator must not add up their times.
+        // A transaction that has queued renews its lock with its next attempt. Counting from the start of its wait keeps the
+        // queued transactions of a crashed coordinator from each blocking the key for the full lock time.
         let end = (locking.act == .wait ? forwarded.beganAt : now.instant) + lockTime
         if takesLocks,
             !locks.take(
@@ -97,7 +98,7 @@ struct ForwardedRequestExecutor: Sendable {
         }
         if locking.act != .release { outcome = try executeUnlessLocked(forwarded, after: findings, at: now) }
         guard case .made(let applied) = outcome else { return outcome }
-        // Without its locks a read may have seen a later transaction than those at the other primaries.
+        // A read that has lost its locks may have seen a later transaction than the reads at the other primaries did.
         if locking.mayDecline, !transaction.isUpdate,
             !locks.areUndisturbed(transaction.keys, for: locking.holder)
         {
@@ -125,7 +126,7 @@ struct ForwardedRequestExecutor: Sendable {
             executionGuard.recovery = .init(
                 findings, earlierAttempt, at: now.wall, writeTimeout: writeTimeout)
         }
-        // Asked once without the lock, so that no value is compressed in vain.
+        // The guard is checked once before the shard is locked, so that no value is compressed in vain.
         if let obstacle = executionGuard.obstacle(
             to: forwarded.operation.access, ofKeys: forwarded.operation.keys, at: replica)
         {
@@ -169,7 +170,7 @@ struct ForwardedRequestExecutor: Sendable {
             ) { (form, wholeByteCount) = (StoredForm(metadata: $0, copying: $1), $2) }
             if case .obstructed(let obstacle) = result { return Outcome(obstacle) }
             guard result != .unsettled else { return .read(.unsettled) }
-            // Another thread may have removed or written the key between the two looks.
+            // Another thread may have removed or written the key between `watchAbsence` and the read.
             let isLive = form?.metadata.isLive(at: now.wall) == true
             if forwarded.options.watches, absentSince == nil, !isLive { return .refused(.again) }
             let isOld = form.map { replica.historyCheck.isOld($0.metadata.version, at: now.wall) } ?? false
@@ -187,12 +188,14 @@ struct ForwardedRequestExecutor: Sendable {
         return replica.watchedAbsences.watch(key, in: slot, now: replica.clock.stamp(at: wall))
     }
 
-    /// The entries that a decision has made, as far as they fit into one answer; of the others the entry node drops what is older.
+    /// The entries that an operation has written, as far as they fit into one answer.
+    ///
+    /// For each of the others the entry node gets a tombstone, which makes it drop its older copy.
     func copies(of applied: Applied, for forwarded: borrowing ForwardedRequest) -> [OrderedCopy] {
         let (operation, takesDeltas) = (forwarded.operation, forwarded.options.takesDeltas)
         var room = 2 * store.configuration.maximumValueByteCount - applied.answer.valueByteCount
         var copiedKeys = OrderedKeyMap<Bool>()
-        // The first change of a key brings all that follow.
+        // One copy per key is enough: that of its first write includes the later ones.
         return applied.writes.filter { copiedKeys.insert(true, forKey: $0.key) }.map { made in
             var copy = OrderedCopy(
                 step: made.step, metadata: .tombstone(version: made.write.version), bytes: [])
@@ -216,7 +219,7 @@ struct ForwardedRequestExecutor: Sendable {
         }
     }
 
-    // MARK: Deciding
+    // MARK: Executing
 
     private func decide(_ update: EntryUpdate, at wall: WallTime, _ executionGuard: ExecutionGuard)
         throws(OperationFailure)

@@ -3,12 +3,13 @@ import GridIdentity
 import GridPlacement
 import GridVersioning
 
-/// The members that an order tries, one after the other: the owners of its slot, the primary first.
+/// The members that a forwarded request tries in turn: the owners of its slot, the primary first.
 ///
-/// An owner that is not the primary tries the same from where it stands. So the next owner stands in only when the primary is out of
-/// reach for two members. For that reason an entry node that is itself next asks somebody else first.
+/// An owner that receives the request tries the primary again over its own connection. So it stands in only when two members
+/// cannot reach the primary. For the same reason an entry node that is itself the next owner first asks another member, the
+/// *helper*.
 struct ForwardingRoute {
-    /// Whom the order goes to now.
+    /// The member that the request goes to now.
     struct Choice {
         let node: UInt16
         /// The members before it, which are out of reach.
@@ -20,7 +21,7 @@ struct ForwardingRoute {
 
     private let passedOver: [OriginTag]
 
-    /// The order goes by way of a `relay` that may have yet to send the primary a write of this node.
+    /// Makes the route, which begins with `relay` if that member may still have to send the primary a write of this node.
     init(of forwarded: ForwardedRequest, in ownership: Ownership, by relay: UInt16? = nil) {
         self.ownership = ownership
         passedOver = forwarded.options.passedOver
@@ -44,7 +45,7 @@ struct ForwardingRoute {
 
     /// The first member that may answer; `nil` when all are out of reach.
     ///
-    /// A member that has cost the order one wait already is `avoided` if another peer can pass the order on to it.
+    /// The `avoided` member has cost the request one wait already. It is skipped if another peer can pass the request on to it.
     func choose(avoiding avoided: NodeID? = nil, over rpc: borrowing PeerRPC, at now: Moment) -> Choice? {
         if let node = avoided.flatMap(ownership.table.index(of:)),
             let choice = choose(without: node, over: rpc, at: now), choice.node != ownership.localIndex
@@ -69,7 +70,7 @@ struct ForwardingRoute {
         return nil
     }
 
-    /// When all are out of reach: the first that is only silent, and may speak again in time.
+    /// The choice when all are out of reach: the first member that is merely silent, and so may still answer in time.
     func lastResort(over rpc: borrowing PeerRPC, at now: Moment) -> Choice? {
         for node in candidates
         where rpc.isSilent(ownership.addresses[Int(node)], at: now) && !passedOver.contains(tag(of: node)) {

@@ -4,16 +4,17 @@ import GridIdentity
 import GridVersioning
 private import Synchronization
 
-/// The keys that transactions over several primaries have locked at this one; all threads share it.
+/// The keys that transactions over several primaries have locked at this node; all threads share it.
 ///
-/// Whoever finds a key locked queues for it, by the time at which it began. The first in the queue is woken when the key is free, and
-/// no younger transaction takes the key before.
-/// A lock is taken before its holder looks into the store, and asked for within the lock of the shard or after a write; so a holder
-/// sees every change that was not held up.
+/// Requests that find a key locked queue for it, ordered by the time at which they began. The first in the queue is woken when
+/// the key is free, and no younger transaction can take the key before it.
+///
+/// A transaction takes its locks before it reads the store, and a writer checks for locks under the shard lock or after its
+/// write. So the holder sees every change that its lock did not stop.
 package final class KeyLocks: Sendable {
     private struct Lock: Sendable {
         var holder: UInt64 = 0
-        /// Zero once it is released, or somebody has passed it after its time.
+        /// When the lock times out; zero once it is released, or another request has used the key after the timeout.
         var end = Instant.zero
         /// The oldest comes first.
         var queue: [(waiter: LockWaiter, since: Instant)] = []
@@ -32,11 +33,11 @@ package final class KeyLocks: Sendable {
         var slotEnds: [Instant] = []
     }
 
-    /// How long a lock is remembered after its time, for a holder that is only slow.
+    /// How long a lock is remembered after it has timed out, in case its holder is only slow.
     private static var memory: Duration { .seconds(5) }
 
     private let locks = FilteredTable<Lock>()
-    /// Its lock also makes taking several keys one step.
+    /// The mutex around this also makes the locking of several keys atomic.
     private let grants = Locked(Grants())
     private let woken = Locked<[LockWaiter]>([])
     private let hasWoken = Atomic(false)
@@ -45,7 +46,7 @@ package final class KeyLocks: Sendable {
 
     init(origin: OriginTag) { self.origin = origin }
 
-    /// A name for the locks of one transaction that begins at this node.
+    /// Makes the identifier under which one transaction that begins at this node holds its locks.
     package func makeHolder() -> UInt64 {
         UInt64(origin.rawValue | 1) << 32 | UInt64(holderCount.wrappingAdd(1, ordering: .relaxed).newValue)
     }
@@ -56,7 +57,7 @@ package final class KeyLocks: Sendable {
         !isEmpty && grants.withLock { !$0.slotEnds.isEmpty && now < $0.slotEnds[Int(slot.index)] }
     }
 
-    /// Whether a lock of somebody else than `holder` stops a request for the key; it passes, and so ends, one that has timed out.
+    /// Whether a transaction other than `holder` has locked the key; the call ends such a lock if it has timed out.
     @inline(never)
     func blocks(_ key: Span<UInt8>, against holder: UInt64 = 0, at now: Instant) -> Bool {
         let hash = NearCache.hash(of: key)
@@ -69,7 +70,7 @@ package final class KeyLocks: Sendable {
         return isHeld
     }
 
-    /// Whether nobody else has come by the keys since `holder` locked them, even if its time is over.
+    /// Whether no other request has used the keys since `holder` locked them, even if the locks have timed out.
     func areUndisturbed(_ keys: [[UInt8]], for holder: UInt64) -> Bool {
         holdsAll(of: keys, for: holder, at: .zero)
     }
@@ -104,7 +105,7 @@ package final class KeyLocks: Sendable {
         }
     }
 
-    /// Admits no further holders, and returns whether the last one is done: locks do not move to the next primary.
+    /// Refuses new holders from now on, and returns whether all locks have ended: locks do not move to the next primary.
     func close(at now: Instant) -> Bool {
         grants.withLock { grants in
             grants.isClosed = true
@@ -112,9 +113,9 @@ package final class KeyLocks: Sendable {
         }
     }
 
-    /// Queues somebody who began at `start` and was stopped by a lock; a waiter that is queued already keeps its place.
+    /// Queues a request that began at `start` and was stopped by a lock; a waiter that is queued already keeps its place.
     ///
-    /// It keeps no place above the lowest locked slot: the holder of that may be waiting for a higher one.
+    /// The waiter loses its places in the slots above the lowest locked one, because the holder of that may be waiting for them.
     ///
     /// - Returns: when the first lock of that slot times out, `distantFuture` if there are only older waiters, and `nil` if nothing
     ///   is in its way any more, so that nobody will wake it.
@@ -142,7 +143,7 @@ package final class KeyLocks: Sendable {
         return end
     }
 
-    /// A waiter has had its turn, or has given up.
+    /// Removes a waiter that has had its turn, or has given up.
     func dequeue(_ waiter: LockWaiter, from keys: [[UInt8]], at now: Instant) {
         change(keys, at: now) { lock in
             let wasFirst = lock.queue.first?.waiter == waiter
@@ -158,7 +159,7 @@ package final class KeyLocks: Sendable {
         }
     }
 
-    /// Hands over the waiters whose turn has come; their data planes have to be told.
+    /// Moves the waiters whose turn has come into `waiters`; the caller must notify their data planes.
     func takeWoken(into waiters: inout [LockWaiter]) {
         guard hasWoken.load(ordering: .acquiring) else { return }
         waiters += woken.withLock {

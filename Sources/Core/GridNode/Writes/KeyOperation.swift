@@ -1,14 +1,14 @@
 import GridIdentity
 import GridReplication
 
-/// What the primary of a slot is to decide against the entries that it holds.
+/// What the primary of a slot is asked to execute on its entries.
 enum KeyOperation: Hashable, Sendable {
     case update(EntryUpdate)
     case transaction(SlotTransaction)
-    /// What the key has now; a thorough read also finds what the primary has evicted and another owner has not.
+    /// A read of the key; a thorough read also finds an entry that the primary has evicted and another owner still holds.
     case read(key: [UInt8], isThorough: Bool)
 
-    /// A key that tells the slot.
+    /// The first key, which determines the slot.
     var key: [UInt8] {
         switch self {
         case .update(let update): update.key
@@ -17,7 +17,7 @@ enum KeyOperation: Hashable, Sendable {
         }
     }
 
-    /// All keys that it looks at; some may be there twice.
+    /// All keys that the operation uses, possibly with duplicates.
     var keys: [[UInt8]] {
         switch self {
         case .update, .read: [key]
@@ -25,7 +25,7 @@ enum KeyOperation: Hashable, Sendable {
         }
     }
 
-    /// The keys whose entries the outcome depends on, at whichever owner they are; some may be there twice.
+    /// The keys whose entries the outcome depends on, even if only another owner holds them; possibly with duplicates.
     var consultedKeys: [[UInt8]] {
         switch self {
         case .update(let update): update.isBlind ? [] : [update.key]
@@ -59,13 +59,15 @@ enum KeyOperation: Hashable, Sendable {
         return update.rule.mayRemove
     }
 
-    /// Whether a full primary may hold entries beyond its limit for it: they go afterwards, or other primaries are committing.
+    /// Whether a full primary may hold other owners' entries beyond its memory limit while it executes the operation.
+    ///
+    /// That is allowed if the entries are dropped afterwards, or if other primaries are already committing.
     var mayBorrow: Bool {
         if case .update(let update) = self, update.value == .delete { return true }
         return !isUpdate || locking?.act == .commit || runsScript
     }
 
-    /// Whether it is a single change that depends on nothing.
+    /// Whether it is a single change that does not depend on the current entry.
     var isBlind: Bool {
         if case .update(let update) = self { update.isBlind } else { false }
     }
@@ -92,7 +94,7 @@ enum KeyOperation: Hashable, Sendable {
         if case .transaction(let transaction) = self { transaction.locking } else { nil }
     }
 
-    /// Whether only members that know collections and locks can decide it.
+    /// Whether only members that support collections and key locks can execute it.
     var needsCollections: Bool {
         switch self {
         case .update(let update): update.rule.operates
@@ -116,19 +118,19 @@ enum KeyOperation: Hashable, Sendable {
         if case .read(_, isThorough: false) = self { true } else { false }
     }
 
-    /// Whether deciding it twice in a row leaves the same as deciding it once.
+    /// Whether executing it twice in a row has the same effect as executing it once.
     var isRepeatable: Bool {
         guard case .update(let update) = self else { return !isUpdate }
         return update.isBlind || update.isRead || update.rule.isUnconditional
     }
 
-    /// Whether an owner may decide it in place of the primary, for a caller that asks for no order.
+    /// Whether any owner may execute it in place of the primary, if the caller does not need the primary's ordering.
     var mayBeUnordered: Bool {
         guard case .update(let update) = self else { return isPlainRead }
         return update.isRead || update.rule.isUnconditional
     }
 
-    /// How many bytes of keys and values it brings along.
+    /// How many bytes of keys and values the operation contains.
     var byteCount: Int {
         switch self {
         case .update(let update): SlotTransaction.Step.update(update).byteCount
@@ -152,9 +154,9 @@ enum KeyOperation: Hashable, Sendable {
         }
     }
 
-    /// Whether that is an answer to this.
+    /// Whether `answer` is of the kind that this operation expects.
     ///
-    /// Whatever a peer says, nobody is told something of another kind.
+    /// The check keeps a faulty peer from passing a user an answer of another kind.
     func isAnswered(by answer: CacheAnswer) -> Bool {
         switch (self, answer) {
         case (_, .failed), (.transaction, .decided(nil)): true

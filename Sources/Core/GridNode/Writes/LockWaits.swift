@@ -1,21 +1,22 @@
 import GridCollections
 import GridDeterminism
 
-/// Names an order that waits for a key lock, among all data planes of a node.
+/// Identifies a request that waits for a key lock, uniquely among all data planes of a node.
 package struct LockWaiter: Hashable, Sendable {
     /// The number of its data plane.
     package let plane: Int
     let ticket: UInt64
 }
 
-/// The orders of one data plane that are queued in the ``KeyLocks``.
+/// The requests of one data plane that are queued in the ``KeyLocks``.
 ///
-/// An order keeps its place in the queue while it has its turn, so one that is stopped again loses nothing. Without being woken it has
-/// a turn when the lock times out, and after each `interval`: its deadline may have passed, or its slot may have another primary.
+/// A request keeps its place in the queue during its turn, so it loses nothing if a lock stops it again. It also gets a turn
+/// without being woken: when the lock times out, and after each `interval`, because its deadline may have passed or its slot may
+/// have a new primary.
 struct LockWaits: ~Copyable {
     private struct Wait: Sendable {
         let keys: [[UInt8]]
-        /// `nil` during its turn.
+        /// `nil` while the request has its turn.
         var forwarded: ForwardedRequest?
         var dueAt = Instant.distantFuture
     }
@@ -38,7 +39,7 @@ struct LockWaits: ~Copyable {
 
     var nextDeadline: Instant { timetable.next }
 
-    /// Queues an order that a lock has stopped.
+    /// Queues a request that a lock has stopped.
     mutating func add(_ forwarded: consuming ForwardedRequest, at now: Instant) {
         let (keys, former) = (forwarded.operation.keys, forwarded.lockTicket.map(Key.init))
         let key = former.flatMap { waits.contains($0) ? $0 : nil } ?? waits.insert(Wait(keys: keys))
@@ -59,13 +60,13 @@ struct LockWaits: ~Copyable {
         return nil
     }
 
-    /// Returns the order of a waiter, unless it has ended; ``endTurn(of:at:)`` has to follow.
+    /// Returns the request of a waiter, unless it has ended; the caller must call ``endTurn(of:at:)`` afterwards.
     mutating func beginTurn(of waiter: LockWaiter) -> ForwardedRequest? {
         precondition(waiter.plane == plane, "plane \(plane) is told of a waiter of plane \(waiter.plane)")
         return waits.update(Key(rawValue: waiter.ticket)) { $0.forwarded.take() } ?? nil
     }
 
-    /// Takes the waiter out of its queues, unless its order was added again.
+    /// Takes the waiter out of its queues, unless its request was added again.
     mutating func endTurn(of waiter: LockWaiter, at now: Instant) {
         let key = Key(rawValue: waiter.ticket)
         guard waits.read(key, { $0.forwarded == nil }) == true, let wait = waits.remove(key) else { return }

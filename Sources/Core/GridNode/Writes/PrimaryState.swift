@@ -5,16 +5,17 @@ import GridPlacement
 import GridVersioning
 import Synchronization
 
-/// In which slots this node may decide changes from its own copy alone; all threads share it.
+/// The slots in which this node may execute changes without asking other members; all threads share it.
 ///
-/// A placement makes a node the primary of a slot, but others may still go by the one before, and what they decided may be on its way.
-/// So a slot whose owners have changed is in doubt, and each of its changes begins with a ``ReplicaQuery``, until a poll confirms it.
+/// A placement makes a node the primary of a slot, but other members may still use the previous placement, and their writes may
+/// still be in transit. So a slot whose owners have changed is *unconfirmed*. Each change in it begins with a ``ReplicaQuery``,
+/// until one of those confirms the slot.
 ///
-/// Whoever decides asks within the lock of the shard, and whoever testifies asks before taking it. So a testimony that denies
-/// the claim has seen every decision that was made under it.
+/// A writer checks this state under the shard lock, and the respondent of a replica query checks it before it takes that lock. So
+/// a response that no longer claims the slot includes every write that the respondent made as its primary.
 final class PrimaryState: Sendable {
     private struct State {
-        /// Nothing is confirmed by what was known before this stamp.
+        /// When a slot was last marked as unconfirmed; a watermark from before that confirms nothing.
         var doubtedAt = HybridTimestamp.zero
         /// The flushes that are under way, each named by a stamp.
         var holds: [(flush: HybridTimestamp, end: Instant)] = []
@@ -29,7 +30,7 @@ final class PrimaryState: Sendable {
     private let isShared = Atomic(false)
     private let holdEnd = Atomic<UInt64>(0)
 
-    /// Whether this node may decide by `ownership`.
+    /// Whether this node may execute changes under `ownership`, which it may until that is replaced or the node resigns.
     func goes(by ownership: Ownership) -> Bool {
         !hasResigned && !ownership.isReplaced.load(ordering: .acquiring)
     }
@@ -57,14 +58,16 @@ final class PrimaryState: Sendable {
         }
     }
 
-    /// The witnesses have delivered everything up to `delivered`, and none of them decides about `slots` by `ownership`.
+    /// Marks `slots` as confirmed, unless `ownership` or `delivered` is outdated.
+    ///
+    /// The caller has learned that no respondent claims the slots, and that all have delivered their writes up to `delivered`.
     func confirm(_ slots: @autoclosure () -> SlotSet, by ownership: Ownership, delivered: HybridTimestamp) {
         state.withLock { state in
             if goes(by: ownership), state.doubtedAt <= delivered { confirmed.formUnion(slots()) }
         }
     }
 
-    /// Another member may have decided about a slot, or about any, until `stamp`.
+    /// Marks a slot as unconfirmed, or all slots for `nil`, because another member may have executed changes until `stamp`.
     func doubt(_ slot: KeySlot?, at stamp: HybridTimestamp) {
         state.withLock { state in
             state.doubtedAt = max(state.doubtedAt, stamp)
@@ -72,7 +75,7 @@ final class PrimaryState: Sendable {
         }
     }
 
-    /// Decides nothing any more.
+    /// Stops this node from executing any more changes.
     func resign() {
         state.withLock { _ in
             resigned.store(true, ordering: .releasing)
@@ -89,7 +92,7 @@ final class PrimaryState: Sendable {
         if isHeld(at: .zero), !isHeld(at: now) { hold(for: .zero, until: now, at: now) }
     }
 
-    /// Holds such changes until `end` for a flush; an instant that has passed releases them.
+    /// Holds conditional changes back until `end` for a flush; an `end` in the past releases them.
     func hold(for flush: HybridTimestamp, until end: Instant, at now: Instant) {
         state.withLock { state in
             state.holds.removeAll { $0.flush == flush || $0.end <= now }

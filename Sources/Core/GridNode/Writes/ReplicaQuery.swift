@@ -8,13 +8,13 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// Asks other members what they hold of the keys of an order, before this node decides it without being sure of its own copy.
+/// Asks other members what they hold of a request's keys, when this node must execute the request and cannot trust its own copy.
 ///
-/// The newest entries are merged here, and the answers bring the clocks of the witnesses, so the decision sees and follows every change
-/// that they know of.
+/// This node merges the newest entries, and the responses advance its clock. So the request sees every change that the
+/// respondents know of, and gets a later version. A `Poll` is the state of one such query.
 ///
-/// Of a large entry the witnesses tell only the version. The order then *fetches* it from one of them, in a poll that decides nothing,
-/// and begins again. Other orders for the key wait meanwhile, or each of them would be sent the entry by every witness.
+/// For a large entry the respondents send only the version. The request then *fetches* the entry from one of them in a second
+/// query, and starts again. Other requests for the key wait meanwhile; otherwise every respondent would send the entry for each.
 struct ReplicaQuery: ~Copyable {
     typealias Key = GenerationalTable<Poll>.Key
 
@@ -26,18 +26,18 @@ struct ReplicaQuery: ~Copyable {
         case takeover
         /// The primary is out of reach.
         case standIn
-        /// A member has given this answer, and the new entries did not come with it.
+        /// Another member has executed the request with this answer, but did not send the new entries.
         case copying(CacheAnswer)
 
         fileprivate var heedsVetoes: Bool { if case .copying = self { false } else { true } }
     }
 
-    /// What a decision needs to know of a poll.
+    /// What the execution of a request needs to know of the replica query before it.
     struct Findings: Sendable {
         let ownership: Ownership
-        /// Former owners that still hold a key: they are sent its change, so that they never hand an outdated value back.
+        /// Former owners that still hold a key; they are sent its change, so that they never hand an outdated value back.
         var holders: [(key: [UInt8], node: UInt16)] = []
-        /// The keys with entries that may be borrowed, which another order can give up before the decision.
+        /// The keys whose entries may be borrowed, and which another request can therefore evict again before this one executes.
         var expectedKeys: [[UInt8]] = []
     }
 
@@ -52,14 +52,14 @@ struct ReplicaQuery: ~Copyable {
         let historyCheckRevision: UInt32
         var round: PeerRound
         var findings: Findings
-        /// For each inquiry.
+        /// One for each of `queryRequests`.
         var queryResults: [ReplicaQueryResults]
-        /// Whether anybody who answered would know of an entry.
+        /// Whether this node or a respondent has the slot synced, so that finding no entry proves that the key is absent.
         var isSynced: Bool
         var tally: TakeoverTally
     }
 
-    /// How soon a witness is looked at again that could not be asked yet.
+    /// How soon this node tries again to ask a respondent whose connection had no room.
     private static let pause = Duration.milliseconds(1)
 
     private let replica: Replica
@@ -67,7 +67,7 @@ struct ReplicaQuery: ~Copyable {
     private var polls = GenerationalTable<Poll>()
     private var timetable = Timetable<Key>()
     private var fetches: [Key] = []
-    /// How the orders go on that wait for a fetch, or for replication.
+    /// The next steps of the requests that wait for a fetch or for replication.
     private var postponed = Timetable<ForwardingStep>()
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
@@ -79,7 +79,7 @@ struct ReplicaQuery: ~Copyable {
 
     var nextDeadline: Instant { min(timetable.next, postponed.next) }
 
-    /// Begins a poll; `source` is the only member to be asked.
+    /// Begins a replica query; if there is a `source`, only that member is asked.
     mutating func begin(
         _ forwarded: ForwardedRequest, because reason: Reason, source: NodeID? = nil, isFetch: Bool = false,
         over rpc: inout PeerRPC, at now: Moment
@@ -89,7 +89,7 @@ struct ReplicaQuery: ~Copyable {
                 of: forwarded.operation, asNewAs: answer)
         {
             guard !hasArrived else { return .answer(forwarded, .decided(answer)) }
-            // Replication brings the changes in between, which cost far less than the value.
+            // Wait for replication to bring the missing edits, which cost far less than the whole value.
             if now.instant < min(forwarded.beganAt + configuration.patience, forwarded.endsAt) {
                 postponed.add(.fetchCopies(forwarded, answer, from: source), at: now.instant + Self.pause)
                 return nil
@@ -110,7 +110,7 @@ struct ReplicaQuery: ~Copyable {
             source.map { [ownership.table.index(of: $0)].compactMap { $0 } }
             ?? respondents(of: forwarded, reason, ownership)
         if reason == .standIn, !isFetch, let primary = ownership.ordering.primary(of: forwarded.slot) {
-            // It is not waited for once more, but hears of this when it is back.
+            // The stand-in does not wait for the silent primary again, but tells it, so that it marks the slot as unconfirmed.
             nodes.removeAll { $0 == primary }
             if rpc.member(primary, of: ownership, supports: .ordering) {
                 rpc.tell(ownership.addresses[Int(primary)], kind: DataKind.replicaQuery, at: now) {
@@ -132,7 +132,7 @@ struct ReplicaQuery: ~Copyable {
         return advance(key, over: &rpc, at: now)
     }
 
-    /// A witness has answered an inquiry; `testimony` is `nil` when it cannot.
+    /// Takes a respondent's response about one key; `queryResponse` is `nil` when that member cannot answer.
     mutating func receive(
         _ queryResponse: ReplicaQueryResponse?, from node: UInt16, about index: Int, for key: Key,
         over rpc: inout PeerRPC,
@@ -168,7 +168,10 @@ struct ReplicaQuery: ~Copyable {
         return isOver == true ? conclude(key, over: &rpc, at: now) : nil
     }
 
-    /// Tells the witnesses when a transaction has ended here: one of them may have granted its locks.
+    /// Tells the other members that a transaction has ended here, because a former primary may have granted its locks.
+    ///
+    /// Locks do not move to a new primary. One that remains at the former primary stops every other request for its key, and
+    /// keeps the slot unconfirmed.
     func releaseFormerLocks(of forwarded: ForwardedRequest, over rpc: inout PeerRPC, at now: Moment) {
         guard let locking = forwarded.operation.locking, locking.releasesKeys,
             !replica.primaryState.confirmed.contains(forwarded.slot)
@@ -185,7 +188,7 @@ struct ReplicaQuery: ~Copyable {
         }
     }
 
-    /// Does one thing that is due; returns `false` when there is none.
+    /// Runs one task that is due; returns `false` when there is none.
     mutating func takeDue(into step: inout ForwardingStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         guard let key = timetable.takeDue(at: now.instant) else {
             step = postponed.takeDue(at: now.instant)
@@ -223,7 +226,8 @@ struct ReplicaQuery: ~Copyable {
         }
     }
 
-    /// This node's own veto is taken before the witnesses are asked: a change that it has evicted may reach them after their answer.
+    /// Reads this node's own veto before the others are asked, since a change that it has evicted may reach
+    /// them after they respond.
     private func queryResults(for queryRequest: ReplicaQueryRequest, _ reason: Reason) -> ReplicaQueryResults
     {
         guard queryRequest.wantsEntry, queryRequest.known == nil, reason.heedsVetoes else {
@@ -271,7 +275,7 @@ struct ReplicaQuery: ~Copyable {
         return nil
     }
 
-    /// Returns `nil`, and waits for nothing, when the connection has no room for all inquiries.
+    /// Returns `nil`, and leaves nothing pending, when the connection has no room for all of `queryRequests`.
     private static func ask(
         _ queryRequests: [ReplicaQueryRequest], of node: UInt16, in ownership: Ownership, for key: Key,
         tracedBy trace: TraceContext?, over rpc: inout PeerRPC, at now: Moment
@@ -325,7 +329,7 @@ struct ReplicaQuery: ~Copyable {
         }
         if case .copying(let answer) = poll.reason { return .answer(forwarded, .decided(answer)) }
         guard !poll.isFetch else { return .retry(forwarded, after: .again) }
-        // After a stall the others have closed their connections, and they alone know what has happened meanwhile.
+        // After a pause of this node the others may have closed their connections, and only they know what changed meanwhile.
         let isHasty =
             !poll.round.missed.isEmpty && !forwarded.operation.isBlind
             && replica.stalls.isRecovering(at: now.wall)
@@ -335,10 +339,10 @@ struct ReplicaQuery: ~Copyable {
         }
         if lacksEntry, !poll.isSynced, !poll.round.missed.isEmpty, poll.reason != .eviction {
             let missed = ownership.nodes(poll.round.missed)
-            // The others close their connections to a member that has said good-bye.
+            // The others close their connections to a member that has announced its departure.
             if replica.primaryState.hasResigned { return .retry(forwarded, after: .notPrimary) }
             if replica.completeness.haveLeft(missed) { return .retry(forwarded, after: .again) }
-            // An owner that does not answer is never a missing key.
+            // If an owner does not answer, the request fails instead of treating the key as missing.
             let failure = OperationFailure.ownersUnreachable(answered: 0, required: 1, unreachable: missed)
             return .answer(forwarded, .decided(.failed(failure)))
         }
@@ -353,7 +357,7 @@ struct ReplicaQuery: ~Copyable {
         return .decide(forwarded, after: findings)
     }
 
-    /// Evicts the vetoed values here and at the witnesses; returns whether there were any, so that the poll has to be repeated.
+    /// Evicts the vetoed values here and at the respondents; returns whether there were any, in which case the query is repeated.
     ///
     /// A member of wire 1.0 keeps its value, which is only ignored.
     private func discardOutdated(in poll: Poll, over rpc: inout PeerRPC, at now: Moment) -> Bool {
@@ -379,7 +383,7 @@ struct ReplicaQuery: ~Copyable {
         return hasDiscarded
     }
 
-    /// The witness with the newest of the large entries that this node still lacks.
+    /// The respondent with the newest of the large entries that this node still lacks.
     private func holderOfWithheld(in poll: Poll) -> NodeID? {
         let lacking = zip(poll.queryRequests, poll.queryResults).compactMap {
             queryRequest, queryResults -> ReplicaQueryResults.Copy? in
@@ -393,7 +397,7 @@ struct ReplicaQuery: ~Copyable {
         }
     }
 
-    /// Returns `false` when an entry has left the store during the poll, which may have been newer than what the witnesses told.
+    /// Returns `false` when an entry has left the store during the query, because it may have been newer than the responses.
     private func mergeEntries(of poll: Poll, for forwarded: inout ForwardedRequest, at wall: WallTime)
         throws(OperationFailure) -> Bool
     {
@@ -413,7 +417,7 @@ struct ReplicaQuery: ~Copyable {
             let receipt = replica.merge(
                 key: queryRequest.key.span, metadata: entry.metadata, stored: entry.bytes.span,
                 refillsEvicted: true, at: wall)
-            // A collection has changed here or there during the poll.
+            // A collection has changed, here or at the respondent, during the query.
             if receipt == .lacksBase || entry.isOutline { return false }
             guard receipt == .refusedEntries, replica.slots.isIncomplete(slot),
                 entry.metadata.isLive(at: wall)
@@ -424,7 +428,8 @@ struct ReplicaQuery: ~Copyable {
         return true
     }
 
-    /// Stores an entry that the full store has refused, or the order would find its key absent; returns `false` for a patch.
+    /// Stores an entry that the full store has refused, so that the request finds its key; returns `false` for
+    /// a patch without base.
     private func borrow(
         _ entry: StoredForm, ofKey key: [UInt8], for forwarded: inout ForwardedRequest, at wall: WallTime
     )

@@ -7,39 +7,39 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// What a member that is about to decide asks a witness about one key.
+/// What a member asks another about one key before it executes a request; see ``ReplicaQuery``.
 struct ReplicaQueryRequest: Hashable, Sendable {
     let key: [UInt8]
     /// Whether the entry is wanted, if it is newer than `known`.
     var wantsEntry = false
     /// The version that the asker holds.
     var known: Version?
-    /// Whether the asker has become the primary, and wants to know when it can stop asking.
+    /// Whether the asker is a new primary, and wants a watermark in order to confirm the slot.
     var wantsWatermark = false
-    /// Whether the asker decides in place of a silent primary.
+    /// Whether the asker stands in for a silent primary.
     var isOfStandIn = false
-    /// Whether the asker reads or commits for a transaction that may have locked the key at the witness.
+    /// Whether the asker reads or commits for a transaction that may have locked the key at the respondent.
     var isOfLockHolder = false
-    /// Whether the version will do in place of a large entry.
+    /// Whether the respondent is to send only the version of a large entry.
     var isBrief = false
-    /// The transaction on whose behalf it asks.
+    /// The transaction on whose behalf the member asks.
     var lockHolder: UInt64?
-    /// Whether that transaction has ended.
+    /// Whether that transaction has ended, so that the respondent is to release its lock.
     var releasesLock = false
 }
 
-/// What a witness answers to an ``ReplicaQueryRequest``.
+/// The answer to a ``ReplicaQueryRequest``.
 struct ReplicaQueryResponse: Hashable, Sendable {
-    /// Whom the witness takes for the primary of the slot.
+    /// Which member the respondent considers the primary of the slot.
     enum Primary: Hashable, Sendable {
         /// The asker, or nobody.
         case undisputed
-        /// Itself; it decides without asking when that `isConfirmed`.
+        /// The respondent itself; if it `isConfirmed`, it executes changes without a replica query.
         case respondent(isConfirmed: Bool)
         case other(NodeID)
     }
 
-    /// Where the witness may hold entries of slots that it does not own, locks or vetoes.
+    /// Where the respondent may hold key locks, vetoes, or entries of slots that it does not own.
     enum Leftovers: UInt8, Hashable, Sendable {
         case nowhere
         case elsewhere
@@ -48,17 +48,17 @@ struct ReplicaQueryResponse: Hashable, Sendable {
 
     var primary = Primary.undisputed
     var holdsKey = false
-    /// What it holds, if that is wanted and newer.
+    /// The respondent's entry, if the asker wants it and holds an older one or none.
     var entry: StoredForm?
-    /// The version of that, if the inquiry was brief and the entry is large.
+    /// The version of that entry in its place, if the request `isBrief` and the entry is large.
     var withheld: Version?
-    /// Those of its lineage, if the entry is old.
+    /// The marks of the respondent's partition history, if the entry is old.
     var marks: [PartitionHistory.Mark] = []
-    /// Whether it would know of an entry.
+    /// Whether the respondent has received the whole slot.
     var isSynced = false
-    /// Its veto if it lacks the key; see ``Vetoes``.
+    /// The respondent's veto if it lacks the key; see ``Vetoes``.
     var veto: UInt64 = 0
-    /// Whether that covers the version that the asker holds, which is all that members of 0.2.0 say and understand.
+    /// Whether the veto covers the version that the asker holds; members of 0.2.0 send and understand only this flag.
     var vetoesKnown = false
     var leftovers = Leftovers.nowhere
     /// `nil` unless it was asked for.
@@ -66,7 +66,7 @@ struct ReplicaQueryResponse: Hashable, Sendable {
 }
 
 extension ReplicaQueryResponse {
-    /// Answers an inquiry of `asker`.
+    /// Makes this node's response to a request of `asker`.
     static func answering(
         _ queryRequest: ReplicaQueryRequest, of asker: NodeID?, by replica: Replica, at now: Moment
     )
@@ -75,7 +75,7 @@ extension ReplicaQueryResponse {
         let (slot, ownership) = (KeySlot(of: queryRequest.key.span), replica.ownership)
         let (locks, wall, vetoes) = (replica.locks, now.wall, Vetoes(replica: replica))
         var queryResponse = ReplicaQueryResponse(isSynced: replica.isSynced(slot))
-        // All of this before the store: see ``PrimaryState``.
+        // The claim to the slot is read before the store; ``PrimaryState`` explains why.
         if ownership.isPrimary(of: slot) {
             if !replica.primaryState.hasResigned {
                 queryResponse.primary = .respondent(
@@ -96,7 +96,7 @@ extension ReplicaQueryResponse {
         if queryRequest.releasesLock, let holder = queryRequest.lockHolder, !ownership.isPrimary(of: slot) {
             locks.release([queryRequest.key], of: holder, at: now.instant)
         }
-        // A lock from the time when this node was the primary holds up everybody but its holder, which 0.2.0 does not name.
+        // A lock from this node's time as primary stops all but its holder. Members of 0.2.0 only set `isOfLockHolder`.
         if !queryRequest.isOfLockHolder, queryResponse.primary != .respondent(isConfirmed: true),
             locks.blocks(queryRequest.key.span, against: queryRequest.lockHolder ?? 0, at: now.instant)
         {
@@ -140,7 +140,7 @@ extension ReplicaQueryResponse {
             }
             if replica.historyCheck.isOld(metadata.version, at: wall) { queryResponse.marks = marks }
         }
-        // Those who have heard that it is gone send it no more changes.
+        // Members that know of this node's departure send it no more changes, so its copy would become outdated.
         if queryResponse.holdsKey, replica.primaryState.hasResigned {
             queryResponse.primary = .respondent(isConfirmed: false)
         }

@@ -3,9 +3,9 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// What the witnesses of a poll hold of one key, and which of it counts.
+/// What the respondents of a replica query hold of one key, and which of their entries the asker accepts.
 struct ReplicaQueryResults: Sendable {
-    /// An entry at a witness that is newer than the asker's.
+    /// An entry at a respondent that is newer than the asker's.
     struct Copy: Sendable {
         let node: UInt16
         let isOfOwner: Bool
@@ -20,7 +20,7 @@ struct ReplicaQueryResults: Sendable {
     /// The version that the asker holds.
     private let known: Version?
     private var copies: [Copy] = []
-    /// The greatest of the ``Vetoes`` of the asker and the witnesses.
+    /// The greatest of the ``Vetoes`` of the asker and the respondents.
     private var veto: UInt64
 
     init(known: Version?, veto: UInt64) {
@@ -28,28 +28,29 @@ struct ReplicaQueryResults: Sendable {
         self.veto = veto
     }
 
-    /// The copy that the decision has to see.
+    /// The newest copy that is not vetoed, which the request has to see.
     var newest: Copy? {
         copies.filter { !isVetoed($0.version) }.max { $0.rank < $1.rank }
     }
 
     /// The values that owners have to discard before the key counts as absent.
     ///
-    /// That of a former owner is only ignored: it may be the last copy of a hot key, which its handoff is yet to bring.
+    /// A former owner's value is only ignored: it may be the last copy of a hot key, which the handoff has yet to deliver.
     var outdated: [Copy] {
         newest != nil ? [] : copies.filter { $0.isOfOwner && $0.entry?.metadata.isTombstone != true }
     }
 
-    /// The asker's own version, if that has to go.
+    /// The asker's own version, if it is vetoed and has to be discarded.
     var outdatedKnown: Version? { known.flatMap { newest == nil && isVetoed($0) ? $0 : nil } }
 
     mutating func add(_ copy: Copy) { copies.append(copy) }
 
     mutating func add(veto stamp: UInt64) { veto = max(veto, stamp) }
 
-    /// Called when all have answered: a former owner is not sent every change, so the asker's eviction stamp is a veto against it.
+    /// Applies the asker's eviction stamp as a veto if the newest copy is a former owner's, which is not sent every change.
     ///
-    /// As in a merge, that spares an entry without a TTL where only others are evicted.
+    /// Call it when all have responded. As in a merge, an entry without a TTL is spared if the policy evicts
+    /// only entries with one.
     mutating func vetoFormerOwners(in slot: KeySlot, at replica: Replica) {
         guard known == nil, let copy = newest, !copy.isOfOwner,
             replica.store.evictionScope != .expiringKeys || copy.entry?.metadata.expiry != nil

@@ -7,32 +7,33 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Brings orders to the member that decides them, and tries again until their time is over.
+/// Sends forwarded requests to the member that executes them, and retries until they time out.
 ///
-/// A busy primary is waited for, and a silent one is replaced by the next member of the ``ForwardingRoute``. An order that must not be
-/// carried out twice then takes its ``ForwardedRequestOptions/Doubt`` along, and its first attempt stays open in case the answer still comes.
+/// The forwarder waits for a busy primary, and replaces a silent one by the next member of the ``ForwardingRoute``. A request
+/// that must not run twice then carries a ``ForwardedRequestOptions/Doubt``, and its first attempt stays open in case the answer
+/// still comes.
 struct RequestForwarder: ~Copyable {
     typealias Key = GenerationalTable<Attempt>.Key
 
-    /// What has been tried for one order.
+    /// What has been tried for one request.
     struct History: Sendable {
         fileprivate var retryCount = 0
         /// Whom the latest attempt went to.
         fileprivate var target: NodeID?
         /// The clock of the member that answered last, which may be too far ahead to be merged.
         fileprivate var peerClock = HybridTimestamp.zero
-        /// That an attempt of this node may have been carried out.
+        /// Set if an attempt of this node got no answer, and may have been executed.
         fileprivate var doubt: ForwardedRequestOptions.Doubt?
-        /// That attempt, as long as its answer may come.
+        /// That unanswered attempt, for as long as its answer may still come.
         fileprivate var abandoned: Key?
         /// The deadline of an attempt that was given up, which the clock has to pass before the next one.
         fileprivate var expiredDeadline: HybridTimestamp?
         /// The member whose connection broke during the last attempt; there is no time to wait for it twice.
         fileprivate var cutOff: NodeID?
-        /// The outbox whose writes it has begun to wait for, and where these end.
+        /// The outbox whose `local` writes the request waits for, and the mark at which those writes end.
         fileprivate var awaited: (outbox: UInt32, mark: UInt64)?
 
-        /// Whether a write that is harmless to repeat, and so needs no doubt, may have been carried out.
+        /// Whether an unanswered attempt of an idempotent write, which needs no `doubt`, may have been executed.
         fileprivate var isRepeated = false
 
         /// Whether the primary was passed over.
@@ -41,7 +42,7 @@ struct RequestForwarder: ~Copyable {
         /// Whether an attempt that has not been answered may have changed something.
         var mayHaveWritten: Bool { isRepeated || doubt != nil }
 
-        /// The doubt that a decision has to heed: the earlier one, of the sender or of this node.
+        /// The doubt that applies to the request: the sender's, which is the earlier one, or else this node's.
         func doubt(inheriting options: ForwardedRequestOptions) -> ForwardedRequestOptions.Doubt? {
             options.doubt ?? doubt
         }
@@ -70,10 +71,10 @@ struct RequestForwarder: ~Copyable {
         case abandoned(PeerRequest.Key, answer: ForwardedAnswer?)
     }
 
-    /// How often an order is passed on at most, however the members differ in whom they take for the primary.
+    /// How often members may pass a request on, which prevents loops when they disagree on the primary.
     private static let maximumHopCount: UInt8 = 2
     private static let longestPause = Duration.milliseconds(16)
-    /// How much longer a member is waited for with each byte that it has to receive first: 16 MB in a second.
+    /// How much longer the forwarder waits for each byte of a request; this assumes 16 MB per second.
     private static let nanosecondsPerByte = 60
 
     private let replica: Replica
@@ -90,13 +91,13 @@ struct RequestForwarder: ~Copyable {
 
     var nextDeadline: Instant { timetable.next }
 
-    /// Sends an order on its way, or says that it is to be decided here.
+    /// Sends a request to the next member, or returns the step that executes it here.
     mutating func route(
         _ forwarded: ForwardedRequest, rival: UInt16?, over rpc: inout PeerRPC, at now: Moment
     ) -> ForwardingStep? {
         var forwarded = forwarded
         if let answer = takeAnswerOfAbandoned(&forwarded) { return .answer(forwarded, answer) }
-        // It lies within the permitted offset, unless a clock is wrong; a stand-in then stamps as it can.
+        // This fails only if a clock is off by more than the permitted offset; the stand-in may then stamp below the deadline.
         if let deadline = forwarded.history.expiredDeadline.take() {
             try? replica.clock.observe(deadline, at: now.wall)
         }
@@ -128,13 +129,13 @@ struct RequestForwarder: ~Copyable {
         }
         choice = choice ?? route.choose(avoiding: forwarded.history.cutOff.take(), over: rpc, at: now)
         if choice == nil, forwarded.operation.isPlainRead { return .answer(forwarded, .notPrimary) }
-        // A primary that has just said good-bye needs no stand-in.
+        // If the primary has just announced its departure, wait for the new placement instead of using a stand-in.
         let isEarly = now.instant < forwarded.beganAt + configuration.probeDelay
         if choice?.skipped.isEmpty != true, isEarly, replica.isPlacementDue {
             return pause(forwarded, at: now)
         }
         guard let choice = choice ?? route.lastResort(over: rpc, at: now) else {
-            // The others close their connections to a member that has said good-bye.
+            // The others close their connections to a member that has announced its departure.
             if !forwarded.isForUser, replica.primaryState.hasResigned {
                 return .retry(forwarded, after: .notPrimary)
             }
@@ -144,7 +145,7 @@ struct RequestForwarder: ~Copyable {
         }
         if !choice.skipped.isEmpty { forwarded.history.hasDetoured = true }
         guard choice.node != ownership.localIndex else { return .decide(forwarded) }
-        // A node that is about to end passes nothing on: nobody would learn what has become of it.
+        // A node that is about to stop passes nothing on, because the sender would never learn the outcome.
         guard
             forwarded.isForUser
                 || forwarded.options.hopCount < Self.maximumHopCount && !replica.primaryState.hasResigned
@@ -154,7 +155,7 @@ struct RequestForwarder: ~Copyable {
         return send(forwarded, choice, route, over: &rpc, at: now)
     }
 
-    /// Looks after an order that was sent in a request batch; returns the request under which its answer is expected.
+    /// Takes over a request that was sent in a batch; returns the key under which its answer is expected.
     mutating func adopt(
         _ forwarded: consuming ForwardedRequest, sentTo node: UInt16, in ownership: Ownership,
         _ dispatch: Dispatch,
@@ -171,13 +172,13 @@ struct RequestForwarder: ~Copyable {
         return request
     }
 
-    /// Forgets an order that still waits for the answer to this attempt; returns whether there was one.
+    /// Drops a request that still waits for the answer to this attempt; returns whether there was one.
     mutating func withdraw(_ key: Key) -> Bool {
         guard case .sent = attempts[key] else { return false }
         return takeSent(key, abandonedWith: .again) != nil
     }
 
-    /// Tries again after an answer that is no decision, or passes it on to the peer that is to do so.
+    /// Retries a request that was refused, or passes the refusal back to the peer that sent the request, which then retries.
     ///
     /// A retry that the ``RetryBudget`` does not cover waits longer.
     mutating func retry(
@@ -195,7 +196,7 @@ struct RequestForwarder: ~Copyable {
         case .inDoubt:
             mayGoOn = forwarded.history.abandoned != nil
         case .notPrimary where forwarded.operation.isPlainRead:
-            // With the version of the write, any owner that has it can answer.
+            // If the version of this node's write is known, any owner that has it can answer.
             let version = replica.recentWrites.exactVersion(
                 ofKey: forwarded.operation.key, at: replica, now.wall)
             mayGoOn =
@@ -269,13 +270,13 @@ struct RequestForwarder: ~Copyable {
         }
     }
 
-    /// The connection of an attempt is gone; `wasSent` tells whether the order may have arrived all the same.
+    /// Handles the loss of an attempt's connection; `wasSent` tells whether the request may have arrived nonetheless.
     mutating func fail(_ key: Key, wasSent: Bool, at now: Moment) -> ForwardingStep? {
         guard let sent = takeSent(key, abandonedWith: .inDoubt) else { return nil }
         guard wasSent else { return .route(sent.forwarded) }
         guard var forwarded = doubting(sent) else { return timeOut(sent.forwarded) }
         guard forwarded.operation.isUpdate, sent.dialect.hasTerms else { return pause(forwarded, at: now) }
-        // Until its deadline the attempt may yet be carried out, and would undo what comes after the next one.
+        // Until its deadline the lost attempt may still be executed, and would then undo writes that follow the retry.
         forwarded.history.expiredDeadline = sent.dispatch.deadline
         if forwarded.isForUser, !forwarded.options.insists {
             forwarded.history.cutOff = forwarded.history.target
@@ -286,7 +287,7 @@ struct RequestForwarder: ~Copyable {
         return nil
     }
 
-    /// Does one thing that is due; returns `false` when there is none.
+    /// Runs one task that is due; returns `false` when there is none.
     mutating func takeDue(into step: inout ForwardingStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         guard let key = timetable.takeDue(at: now.instant) else { return false }
         switch attempts[key] {
@@ -301,7 +302,7 @@ struct RequestForwarder: ~Copyable {
         return true
     }
 
-    /// The answer to an order that may have written: a refusal of its last attempt must not say that nothing has changed.
+    /// Turns a failure into a timeout for a request whose earlier attempt may have written, so it does not imply "no change".
     @inline(never)
     func doubtful(_ answer: ForwardedAnswer, to forwarded: ForwardedRequest) -> ForwardedAnswer {
         guard case .decided(.failed(let failure), _) = answer, !failure.leavesWriteInDoubt else {
@@ -310,7 +311,7 @@ struct RequestForwarder: ~Copyable {
         return .timedOut(silent: silentMembers(of: forwarded))
     }
 
-    /// An order has been answered.
+    /// Releases the abandoned attempt of a request that has been answered.
     mutating func forget(_ history: History, over rpc: inout PeerRPC) {
         if let key = history.abandoned, case .abandoned(let request, _) = attempts.remove(key) {
             rpc.take(request)
@@ -319,7 +320,7 @@ struct RequestForwarder: ~Copyable {
 
     // MARK: Near owners
 
-    /// The owner that decides an order with a ``ForwardedRequestOptions/nearFloor``; `nil` when the primary has to after all.
+    /// The owner that executes a request with a ``ForwardedRequestOptions/nearFloor``; `nil` when it must go to the primary.
     private func nearOwner(
         for forwarded: borrowing ForwardedRequest, in ownership: Ownership, over rpc: borrowing PeerRPC,
         at now: Moment
@@ -331,7 +332,7 @@ struct RequestForwarder: ~Copyable {
         return isReached && rpc.member(owner, of: ownership, supports: .zones) ? owner : nil
     }
 
-    /// What this node does with such an order of a peer; the entry node retries it, or turns to the primary.
+    /// Handles a peer's request that has a near floor; after a refusal the entry node retries or turns to the primary.
     private func decideNearby(_ forwarded: ForwardedRequest) -> ForwardingStep {
         guard let floor = forwarded.options.nearFloor, forwarded.operation.mayBeUnordered else {
             return .answer(forwarded, .unsettled)
@@ -352,12 +353,13 @@ struct RequestForwarder: ~Copyable {
     /// Whether it is worth waiting for a near owner that is behind.
     private func mayCatchUp(_ forwarded: borrowing ForwardedRequest, at now: Moment) -> Bool {
         guard let floor = forwarded.options.nearFloor, !floor.standsForLoss else { return false }
-        // What this node has stamped reaches the primary no sooner; otherwise time has to remain for a silent primary.
+        // A write that this node has stamped reaches the primary no sooner than the near owner, so waiting longer costs nothing.
+        // For other writes, enough time has to remain to replace a silent primary.
         let time = floor.origin == replica.origin ? configuration.patience : configuration.longestRoundTrip
         return now.instant < forwarded.beganAt + time
     }
 
-    /// The near owner, if it may lately have stamped a write of this node to a key of the order.
+    /// The near owner, if it may recently have executed a `local` write of this node to one of the request's keys.
     private func relay(for forwarded: borrowing ForwardedRequest, in ownership: Ownership, at now: Moment)
         -> UInt16?
     {
@@ -431,7 +433,7 @@ struct RequestForwarder: ~Copyable {
             tracedBy: forwarded.trace, at: now
         ) { dialect.write(message, into: &$0) }
         guard let request else {
-            // The connection is full: the order waits for room.
+            // The connection is full, so the request waits for room.
             attempts.remove(key)
             rpc.probe(address, at: now)
             return pause(forwarded, at: now)
@@ -448,7 +450,8 @@ struct RequestForwarder: ~Copyable {
         return nil
     }
 
-    /// For how long the member that is chosen may decide: whoever is not the primary may have to wait for it first.
+    /// How long the chosen member has to execute the request; a stand-in gets twice as long, because it first
+    /// waits for the primary.
     private func allowance(
         of forwarded: borrowing ForwardedRequest, at choice: ForwardingRoute.Choice, _ route: ForwardingRoute
     )
@@ -482,7 +485,7 @@ struct RequestForwarder: ~Copyable {
         return true
     }
 
-    /// Looks after an attempt that takes long.
+    /// Checks on an overdue attempt: probes the members, and moves on to the next one if the target is silent.
     private mutating func supervise(_ sent: Sent, _ key: Key, over rpc: inout PeerRPC, at now: Moment)
         -> ForwardingStep?
     {
@@ -491,7 +494,7 @@ struct RequestForwarder: ~Copyable {
             rpc.take(sent.request)
             return timeOut(sent.forwarded)
         }
-        // A node that has said good-bye could learn neither the answer nor who decides instead.
+        // Delay this node's departure: afterwards it could learn neither the answer nor which member stands in.
         if sent.forwarded.isForUser, !replica.acceptsRequests {
             replica.recentWrites.noteOverdue(until: sent.forwarded.endsAt)
         }
@@ -505,7 +508,7 @@ struct RequestForwarder: ~Copyable {
         if mayGoElsewhere, let link = rpc[sent.request]?.link, rpc.links.contains(link),
             !rpc.links.isEstablished(link)
         {
-            // The attempt has not left this node, so taking it back leaves no doubt.
+            // The attempt has not left this node, so it can be withdrawn without the risk of running twice.
             rpc.set(.withdraw(link), at: now.instant)
         } else if mayGoElsewhere, sent.dispatch.deadlineAt <= now.instant, var forwarded = doubting(sent) {
             forwarded.history.expiredDeadline = sent.dispatch.deadline
@@ -518,7 +521,7 @@ struct RequestForwarder: ~Copyable {
             }
             return .route(forwarded)
         }
-        // The next ones may be behind the same partition, and there is time to wait for one silence only.
+        // Probe the stand-ins now too. They may be behind the same partition, and there is no time to wait for each in turn.
         rpc.probe(address, at: now)
         for node in route.candidates where node != route.ownership.localIndex {
             rpc.probe(route.ownership.addresses[Int(node)], at: now)
@@ -527,7 +530,7 @@ struct RequestForwarder: ~Copyable {
         return nil
     }
 
-    /// The order as it may go elsewhere although its attempt may have been carried out; `nil` when nobody could tell there.
+    /// Prepares a request for another member although its attempt may have been executed; `nil` if it could then run twice.
     private func doubting(_ sent: Sent) -> ForwardedRequest? {
         var forwarded = sent.forwarded
         guard !forwarded.operation.isRepeatable else {
@@ -541,11 +544,11 @@ struct RequestForwarder: ~Copyable {
         forwarded.history.doubt =
             forwarded.history.doubt
             ?? ForwardedRequestOptions.Doubt(suspect: suspect, since: sent.dispatch.stamp)
-        // The answer to an earlier attempt would end the doubt, and says nothing about this one.
+        // Only one attempt may be abandoned: a refusal of the earlier one would clear the doubt, but says nothing about this one.
         return forwarded.history.abandoned == nil ? forwarded : nil
     }
 
-    /// Returns the decision of an abandoned attempt; when that was refused instead, the doubt is over.
+    /// Returns the answer of an abandoned attempt that was executed after all; if it was refused instead, clears the doubt.
     private mutating func takeAnswerOfAbandoned(_ forwarded: inout ForwardedRequest) -> ForwardedAnswer? {
         guard let key = forwarded.history.abandoned, case .abandoned(_, let answer?) = attempts[key] else {
             return nil
@@ -560,7 +563,7 @@ struct RequestForwarder: ~Copyable {
         return nil
     }
 
-    /// Removes an attempt that an order waits for; one that was abandoned keeps `answer` instead.
+    /// Removes and returns an attempt that a request waits for; an abandoned attempt stays, and records `answer`.
     private mutating func takeSent(_ key: Key, abandonedWith answer: ForwardedAnswer) -> Sent? {
         if let request = attempts.read(
             key, { if case .abandoned(let request, _) = $0 { request } else { nil } }) ?? nil
@@ -590,7 +593,7 @@ struct RequestForwarder: ~Copyable {
     }
 
     private func silentMembers(of forwarded: ForwardedRequest) -> [NodeID] {
-        // Whoever passed the order on has answered; the member in doubt has not.
+        // Name the member of the unanswered attempt, not the stand-in, which has answered.
         let suspect = forwarded.history.doubt.flatMap { replica.ownership.member(withOrigin: $0.suspect) }
         return (suspect ?? forwarded.history.target).map { [$0] } ?? []
     }

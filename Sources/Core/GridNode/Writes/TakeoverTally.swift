@@ -3,25 +3,26 @@ import GridPlacement
 import GridReplication
 import GridVersioning
 
-/// What the witnesses of one poll say about this node's claim to a slot.
+/// What the respondents of one replica query say about this node's claim to be the primary of a slot.
 ///
-/// The claim is confirmed when all of them place the slots as this node does, have delivered what they had for it when the last of
-/// them did so, and hold nothing of the slot unless they own it. No member may have a veto in it; see ``Vetoes``.
+/// The slot is confirmed when every respondent has this node's placement, has delivered its writes up to the time when the last
+/// of them adopted that placement, and holds no key lock in the slot, and no entries of it unless it is an owner. No member may
+/// have a veto in the slot; see ``Vetoes``.
 struct TakeoverTally: Sendable {
-    /// A witness that takes another member for the primary, which may still decide.
+    /// A respondent's report that another member is the primary, and so may still execute changes.
     struct Dispute: Hashable, Sendable {
         let node: UInt16
-        /// Whether the witness is that member, and decides without asking anybody.
+        /// Whether the respondent is that member itself, and has the slot confirmed.
         let isConfirmed: Bool
     }
 
     private(set) var dispute: Dispute?
 
     private let ownership: Ownership
-    /// Whether the witnesses are all other members, so that what they say holds for every slot.
+    /// Whether all other members are respondents, so that what they say holds for every slot.
     private let isEverybody: Bool
     private var isPlacedAlike = true
-    /// Whether a member of wire 1.0 is among them, which cannot say how far it has come.
+    /// Whether a respondent speaks wire 1.0, which has no watermarks.
     private var hasLegacyRespondent = false
     private var leftovers = ReplicaQueryResponse.Leftovers.nowhere
     private var placedAt: HybridTimestamp
@@ -39,7 +40,7 @@ struct TakeoverTally: Sendable {
         case .respondent(let isConfirmed):
             if dispute?.isConfirmed != true { dispute = Dispute(node: node, isConfirmed: isConfirmed) }
         case .other(let member):
-            // One that is known speaks for itself, or is gone.
+            // A member that this node knows of responds itself, or is gone.
             if dispute == nil, !ownership.knows(member) { dispute = Dispute(node: node, isConfirmed: false) }
         }
         guard let watermark = queryResponse.watermark else {
@@ -52,14 +53,14 @@ struct TakeoverTally: Sendable {
         delivered = min(delivered, watermark.delivered)
     }
 
-    /// Confirms the slots that were asked about, or all of this node, as far as the witnesses allow.
+    /// Confirms the queried slots if the responses allow it, or all of this node's primary slots if they allow that too.
     ///
-    /// - Precondition: all witnesses have answered.
+    /// - Precondition: all respondents have answered.
     func confirm(_ slots: [KeySlot], at replica: Replica) {
         guard dispute == nil, isPlacedAlike, placedAt <= delivered, leftovers != .inThisSlot,
             !hasLegacyRespondent || slots.allSatisfy(replica.isSynced)
         else { return }
-        // A pipeline begins many polls at once, and only the first of them is to go through all slots.
+        // A pipeline begins many queries at once, and only the first of them should iterate over all slots.
         guard !slots.allSatisfy(replica.primaryState.confirmed.contains) else { return }
         let vetoes = Vetoes(replica: replica)
         guard !slots.contains(where: vetoes.hasVeto) else { return }

@@ -5,13 +5,14 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Decides the requirements of a ``SlotTransaction`` and then its steps, against the entries that a replica holds.
+/// Checks the requirements of a ``SlotTransaction`` and then evaluates its steps, against this node's entries.
 struct TransactionEvaluator {
     typealias Write = (step: Int, version: Version, effect: ChangeEffect, delta: PriorVersion?)
 
     private let transaction: SlotTransaction
     private let absences: WatchedAbsences
-    /// Given if the requirements were checked when the keys were locked: other primaries commit, so this one cannot decline.
+    /// Set if the requirements were checked when the keys were locked; other primaries are committing, so this
+    /// one cannot decline.
     private let validatedStore: ShardedStore?
     private let wall: WallTime
     private let maximumValueByteCount: Int
@@ -20,7 +21,7 @@ struct TransactionEvaluator {
     private var isDeclined = false
     /// The keys that were validated, and have expired or been flushed or evicted since.
     private var lapsed: [(key: [UInt8], isFlushed: Bool)] = []
-    /// One for each step; what the store refuses without asking stays missing, and is told as a failure.
+    /// One for each step; a step that the store refuses outright stays `missing` here, and is later reported as a failure.
     private var answers: [CacheAnswer]
     private var toldByteCount = 0
     /// The operation on a collection that the store is carrying out.
@@ -49,7 +50,7 @@ struct TransactionEvaluator {
             + (transaction.locking?.takesSteps == false ? [] : transaction.steps.map(\.plannedUpdate))
     }
 
-    /// Decides the update with this index; each is asked for once, in their order.
+    /// Returns the change for the planned update at `index`; the store calls this once for each, in order.
     mutating func decide(
         _ index: Int, held: EntryMetadata?, value: Span<UInt8>?, stamp: () -> Version
     ) -> EntryChange {
@@ -59,8 +60,7 @@ struct TransactionEvaluator {
         }
         guard !isDeclined else { return .none }
         let number = index - transaction.requirements.count
-        // The answers have hardly more bytes of values than they may, at most one value more: what would be told beyond that is
-        // not done.
+        // Once the answers have reached their byte limit, which they can exceed by one value, steps that return a value fail.
         guard toldByteCount < maximumAnswerByteCount || !transaction.steps[number].tellsValue else {
             answers[number] = .failed(
                 .valueTooLarge(byteCount: toldByteCount, maximum: maximumAnswerByteCount))
@@ -73,7 +73,8 @@ struct TransactionEvaluator {
         }
         if let lapse = lapsed.first(where: { $0.key == update.key }), lapse.isFlushed || update.appliesEffects
         {
-            // The change has come just before the flush. The changes of a collection mean nothing without the rest of it.
+            // The change counts as made just before the flush. Edits of a lapsed collection cannot be applied
+            // without its elements.
             answers[number] = .updated(UpdateResult())
             return .none
         }
@@ -96,7 +97,7 @@ struct TransactionEvaluator {
         return change
     }
 
-    /// Hears what came of the operation that was decided last.
+    /// Records the result of the collection operation that the store has just carried out.
     mutating func conclude(_ report: CollectionReport) {
         guard case (let step, var decision)? = operation.take() else { return }
         decision.conclude(report)
@@ -130,9 +131,9 @@ struct TransactionEvaluator {
         } ?? true
     }
 
-    /// What came of each step; `nil` when a requirement did not hold.
+    /// The answer of each step; `nil` when a requirement did not hold.
     ///
-    /// `failures` tells why the store could not do what was decided.
+    /// `failures` tells for each planned update why the store could not apply it.
     func answers(failures: [OperationFailure?]) -> [CacheAnswer]? {
         guard !isDeclined else { return nil }
         guard transaction.locking?.takesSteps != false else { return answers }

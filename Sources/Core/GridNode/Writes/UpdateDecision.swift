@@ -4,7 +4,7 @@ package import GridReplication
 package import GridStore
 package import GridVersioning
 
-/// Decides an update against the entry that a replica holds.
+/// Works out what an update does to the entry that this node holds, and collects its result.
 package struct UpdateDecision {
     let rule: UpdateRule
     let wall: WallTime
@@ -13,7 +13,7 @@ package struct UpdateDecision {
     package private(set) var result = UpdateResult()
     /// The version that was stored, also when the caller is told that nothing was deleted.
     private(set) var written: Version?
-    /// The version before that, if the other owners need only the difference.
+    /// The previous version, if the other owners need only the difference from it.
     private(set) var delta: PriorVersion?
     private(set) var effect = ChangeEffect.unseen
     private var isRemoval = false
@@ -24,7 +24,9 @@ package struct UpdateDecision {
         self.maximumValueByteCount = maximumValueByteCount
     }
 
-    /// The expiry, if the operand becomes the value whatever is held, and lives; ``conclude(storing:)`` is then all that it needs.
+    /// The new expiry if the update is a blind store that has not expired already, and otherwise `.none`.
+    ///
+    /// Such an update needs no look at the entry, only ``conclude(storing:)``.
     @inline(__always)
     var expiryOfBlindStore: WallTime?? {
         guard case .store = rule.action, case .none = rule.labelling, rule.isBlind else { return .none }
@@ -36,7 +38,7 @@ package struct UpdateDecision {
         (result.version, written, effect) = (version, version, .stored)
     }
 
-    /// Looks at what is held and says what becomes of it, with the operand as the new value.
+    /// Returns the change that the update makes to the `held` entry and its `value`, with `operand` as the new value.
     ///
     /// `stamp` is called once, and only for a change.
     package mutating func decide(
@@ -56,7 +58,8 @@ package struct UpdateDecision {
                 rule.action == .delete || rule.action == .keep && rule.expiry.isDeletion(at: wall),
                 !PlantedDefect.skippedTombstone.isPlanted
             else { return .none }
-            // A member that is out of reach may hold the key, or a load of it may be under way.
+            // Leave a tombstone anyway: an unreachable member may hold the key, or a load of it may be under way. `EXPIRE` of a
+            // missing key leaves one only if the client set a time in the past, not if its TTL ran out in transit.
             let version = stamp()
             (written, effect) = (version, .deletedNothing)
             return .delete(version: version)
@@ -78,7 +81,7 @@ package struct UpdateDecision {
         return .delete(version: written)
     }
 
-    /// The same for an operation on a collection, which begins with `head`; if it is carried out, ``conclude(_:)`` follows.
+    /// Returns the change for the collection operation that begins with `head`; call ``conclude(_:)`` once the store has made it.
     package mutating func decide(
         _ head: OperationHead?, held: EntryMetadata?, isLive: Bool, stamp: () -> Version
     ) -> CollectionChange? {
@@ -105,12 +108,12 @@ package struct UpdateDecision {
         return CollectionChange(version: stamp(), expiry: expiry)
     }
 
-    /// Hears what came of the operation.
+    /// Records the result of the collection operation.
     @inline(__always)
     package mutating func conclude(_ report: consuming CollectionReport) {
         (result.version, written) = (report.version, report.version)
         if report.result.hasElements {
-            // The removal of members that are not there leaves only a record.
+            // Removing members that are absent leaves only removal records, which clients do not see.
             effect = isRemoval && report.result.number == 0 ? .unseen : .stored
         } else {
             effect = report.result.hadElements ? .deleted : .deletedNothing
@@ -200,7 +203,7 @@ package struct UpdateDecision {
         return .splice(pieces, version: apply(stamp), expiry: expiry)
     }
 
-    /// An edit changes nothing.
+    /// Ends an edit with `outcome`, and leaves the entry unchanged.
     private mutating func leave(_ outcome: ValueEdit.Outcome) -> EntryChange {
         result.edit = outcome
         return .none
@@ -215,7 +218,7 @@ package struct UpdateDecision {
         case .ifVersion(let version): return live?.version == version
         case .ifExpiry(let condition):
             guard let live else { return false }
-            // No expiry is later than any.
+            // An entry without expiry counts as expiring later than any other.
             let (current, new) = (live.expiry ?? .maximum, newExpiry ?? .maximum)
             return switch condition {
             case .absent: live.expiry == nil

@@ -6,7 +6,7 @@ import GridVersioning
 /// Absent keys that transactions watch at this node, their primary.
 ///
 /// An absent key has no version to compare, and a key that is written and deleted soon leaves no trace in the store. So the
-/// absence itself gets a stamp, which lasts until the key changes. All watchers of a key share it, and none has to give it back.
+/// absence itself gets a stamp, which lasts until the key changes. All watchers of a key share it, and none has to release it.
 final class WatchedAbsences: Sendable {
     /// How many keys are remembered; those that were watched longest ago make room.
     static let maximumKeyCount = 65_536
@@ -24,12 +24,12 @@ final class WatchedAbsences: Sendable {
     private struct Table: Sendable {
         var absences = OrderedKeyMap<Absence>()
         var keyByteCount = 0
-        /// How many keys each slot has; empty until a key is watched.
+        /// How many watched keys each slot has; empty until a key is watched.
         var counts: [UInt32] = []
     }
 
     private let table = Locked(Table())
-    /// A write to another slot pays for one look.
+    /// The slots that have watched keys, so that a write to any other slot costs only one atomic load.
     private let slots = AtomicSlotSet()
 
     var isEmpty: Bool { slots.count == 0 }
@@ -60,9 +60,9 @@ final class WatchedAbsences: Sendable {
         if slots.contains(slot) { endAbsence(of: key) }
     }
 
-    /// Whether a key without a live entry has had none since `stamp`; `held` is the version of what is left of it.
+    /// Whether a key without a live entry has had none since `stamp`; `held` is the version of its tombstone or expired entry.
     ///
-    /// Of a key that was watched at another primary, or is forgotten, only a tombstone tells.
+    /// If the key was watched at another primary, or has been dropped from the table, only `held` can reveal a write.
     func hasStayedAbsent(_ key: [UInt8], since stamp: HybridTimestamp, held: Version?) -> Bool {
         guard let absence = table.withLock({ $0.absences[key] }) else {
             return held.map { $0.timestamp < stamp } ?? true
@@ -79,7 +79,7 @@ final class WatchedAbsences: Sendable {
         }
     }
 
-    /// Forgets the keys of other slots than these, of whose changes this node may not hear.
+    /// Forgets the keys of slots whose primary is another member, because this node may not hear of their changes.
     func keep(where isPrimary: (KeySlot) -> Bool) {
         table.withLock { table in
             for (key, absence) in table.absences.elements where !isPrimary(absence.slot) {

@@ -8,17 +8,19 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// Sends what was decided here straight to the other owners, and counts their copies for the concerns `quorum` and `all`.
+/// Sends this node's writes directly to the other owners, and counts their copies for the concerns `quorum` and `all`.
 ///
-/// An owner that does not confirm gets the write through its outbox. Members that do not take themselves for owners are asked again,
-/// under the new placement if there is one.
+/// An owner that does not confirm gets the write through its outbox. A *stranger*, which answers that it is not an owner, stores
+/// the write but does not count, because a later quorum read would not ask it. It is asked again, under the new placement if
+/// there is one. Refusing every request between different placements would be simpler, but would mostly refuse keys whose owners
+/// have not changed.
 ///
-/// With `all`, a read at any member is to show the write. So the members that may keep near copies are asked to drop them. One that
-/// does not answer soon does not fail the write: its copies end with its lease.
+/// With `all`, a read at any member must show the write. So the members that may keep near copies are asked to drop them (a
+/// *recall*). One that does not answer soon does not fail the write, because its copies end with its lease.
 struct WriteConfirmer: ~Copyable {
     typealias Key = GenerationalTable<Confirmation>.Key
 
-    /// One write of an order.
+    /// One write of a request.
     struct Part: Sendable {
         let key: [UInt8]
         var write: Replica.AcceptedWrite
@@ -28,13 +30,14 @@ struct WriteConfirmer: ~Copyable {
 
     struct Confirmation: Sendable {
         let forwarded: ForwardedRequest
-        /// What is told when enough copies are held; `nil` once the client has an answer, while further owners are waited for.
+        /// The answer to send once enough copies are confirmed; `nil` after it is sent, while further owners are still awaited.
         var answer: ForwardedAnswer?
         var parts: [Part]
-        /// Both count the parts, and the recalls that are under way.
+        /// This and `unfinishedCount` count parts as well as recalls.
         var unacknowledgedCount: Int
         var unfinishedCount: Int
-        /// What ends when every owner has confirmed the writes or has them in its outbox.
+        /// The ticket in ``Replica/directWrites``, which ends when every owner has confirmed the writes or has
+        /// them in its outbox.
         let directWrite: UInt64
 
         /// Counts a part or a recall as done; returns the answer if it was the last one.
@@ -95,7 +98,7 @@ struct WriteConfirmer: ~Copyable {
         return step
     }
 
-    /// An owner has answered; `receipt` is `nil` when it cannot, and `isOwner` tells whether it takes itself for one.
+    /// Takes an owner's answer; `receipt` is `nil` when it cannot answer, and `isOwner` is its own view of its ownership.
     mutating func receive(
         _ receipt: ReplicationReceipt?, isOwner: Bool = true, missing: RefusedDelta? = nil, from node: UInt16,
         about index: Int,
@@ -104,7 +107,7 @@ struct WriteConfirmer: ~Copyable {
         guard let (name, write) = confirmations.read(key, { ($0.parts[index].key, $0.parts[index].write) })
         else { return nil }
         if receipt == .lacksBase {
-            // It gets earlier changes, too, or the whole collection, which needs no base.
+            // Resend with the earlier changes that the owner lacks, or with the whole collection, which needs no base.
             _ = confirmations.update(key) {
                 $0.parts[index].write.delta = missing?.catchUp(after: write.delta)
             }
@@ -128,7 +131,7 @@ struct WriteConfirmer: ~Copyable {
         }
     }
 
-    /// A member has dropped its near copies, or is not waited for any longer.
+    /// Ends a recall, because the member has dropped its near copies or has not answered in time.
     mutating func endRecall(for key: Key, over rpc: inout PeerRPC) -> ForwardingStep? {
         var step: ForwardingStep?
         let isFinished = confirmations.update(key) { confirmation in
@@ -140,7 +143,7 @@ struct WriteConfirmer: ~Copyable {
         return step
     }
 
-    /// Does one thing that is due; returns `false` when there is none.
+    /// Runs one task that is due; returns `false` when there is none.
     mutating func takeDue(into step: inout ForwardingStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         guard let task = timetable.takeDue(at: now.instant) else { return false }
         switch task {
@@ -182,7 +185,7 @@ struct WriteConfirmer: ~Copyable {
         let (ownership, form) = (part.write.ownership, form(of: part))
         var step: ForwardingStep?
         for node in nodes {
-            // When memory is so short that the entry was evicted as soon as it was written, the outbox says so.
+            // If the entry was evicted as soon as it was written, there is nothing to send, and the outbox reports the eviction.
             let request = form.flatMap { held in
                 let form =
                     held.metadata.isExtended && !rpc.member(node, of: ownership, supports: .labels)
@@ -214,7 +217,7 @@ struct WriteConfirmer: ~Copyable {
             .form
     }
 
-    /// Feeds one event to the count of a part and does what follows.
+    /// Applies one event to the count of a part's copies, and answers or finishes the confirmation if that is due.
     private mutating func advance(
         _ index: Int, of key: Key, over rpc: inout PeerRPC,
         _ event: (inout WriteOperation) -> WriteOperation.Step
@@ -245,7 +248,7 @@ struct WriteConfirmer: ~Copyable {
         }
         var nodes = part.copies.takeStrangers()
         if part.write.ownership !== replica.ownership {
-            // Without the entry nothing can be asked; whether others have it is unknown when the time is over.
+            // If the entry is gone, nothing can be sent to the new owners, and the request times out with an unknown outcome.
             part.write.delta = nil
             guard replica.ownership.table.ownerCount > 0, let form = form(of: part) else { return nil }
             for request in exchange(&part.requests, with: []) { rpc.take(request) }
@@ -287,14 +290,14 @@ struct WriteConfirmer: ~Copyable {
         replica.directWrites.end(confirmation.directWrite)
     }
 
-    /// Owners that did not confirm a write get it later.
+    /// Queues a write in the outboxes of owners that did not confirm it.
     private func leaveToOutbox(
         _ write: Replica.AcceptedWrite, key: [UInt8], nodes: [UInt16], into effects: inout DataPlaneEffects
     ) {
         do throws(OperationFailure) {
             try replica.replicate(write, key: key.span, to: nodes, waking: &effects.wokenOutboxes)
         } catch {
-            // The replica has counted the copies that are abandoned.
+            // The replica has already counted the writes that did not fit into an outbox.
             effects.wokenOutboxes += replica.ownership.tellOfGap(in: write.slot)
         }
     }
@@ -303,7 +306,7 @@ struct WriteConfirmer: ~Copyable {
 extension Replica {
     /// The members that have to drop their near copies before a write of this concern is acknowledged.
     func copyHolders(toRecallFor concern: WriteConcern, at now: Instant) -> [Outbox] {
-        // In another zone the copies come from another owner, and only their leases are known here.
+        // Members in another zone get their near copies from another owner, so this node knows only of their leases.
         guard concern == .all, copyHolders.mayHaveAny || ownership.proximity.spansZones else { return [] }
         return ownership.outboxes.compactMap { $0 }.filter { now < $0.copyLeaseEnd }
     }

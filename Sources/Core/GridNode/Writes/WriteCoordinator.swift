@@ -8,14 +8,14 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// Puts the changes of each key into one order: that in which the primary of its slot decides them.
+/// Gives the changes of each key one order, by having the primary of its slot execute them.
 ///
 ///     user or peer ──► RequestForwarder ──► another member
-///                           │ this node decides
+///                           │ this node executes
 ///                           ▼
-///                      ForwardedRequestExecutor  ◄──► ReplicaQuery       unless it is sure of its copy
+///                      ForwardedRequestExecutor ◄──► ReplicaQuery, unless the node can trust its copy
 ///                           │
-///                           ├──► WriteConfirmer             for `quorum` and `all`
+///                           ├──► WriteConfirmer, for `quorum` and `all`
 ///                           ▼
 ///                      back-pressure ──► answer
 struct WriteCoordinator: ~Copyable {
@@ -50,7 +50,7 @@ struct WriteCoordinator: ~Copyable {
         confirmer = WriteConfirmer(replica: replica, configuration: configuration)
     }
 
-    /// How many orders are under way.
+    /// How many requests are under way.
     var count: Int {
         @inline(__always) get {
             forwarder.count + poll.count + confirmer.count + lockWaits.count + paced.count
@@ -58,7 +58,7 @@ struct WriteCoordinator: ~Copyable {
     }
 
     var nextDeadline: Instant {
-        // Mutating, or each component would be copied to lend it.
+        // The getter is mutating because a nonmutating one would copy each component.
         mutating get {
             min(
                 min(forwarder.nextDeadline, poll.nextDeadline),
@@ -66,12 +66,12 @@ struct WriteCoordinator: ~Copyable {
         }
     }
 
-    /// Returns a read that any owner has to answer now.
+    /// Returns a read that the primary has not answered, and that the ``ReadCoordinator`` must now send to any owner.
     mutating func takeDegradedRead() -> ForwardedRequest? { degradedReads.popLast() }
 
     // MARK: Events
 
-    /// Begins an order of a user; its answer is a ``CompletedOperation``.
+    /// Begins a user's request; its answer is a ``CompletedOperation``.
     mutating func begin(_ forwarded: consuming ForwardedRequest, over rpc: inout PeerRPC, at now: Moment)
         throws(OperationFailure)
     {
@@ -108,7 +108,7 @@ struct WriteCoordinator: ~Copyable {
             .pace(forwarded, .decided(.updated(UpdateResult(version: write.version)))), over: &rpc, at: now)
     }
 
-    /// Begins an order of a peer, unless there is an `overload`.
+    /// Begins a request that a peer has forwarded, or fails it with `overload` if that is set.
     mutating func serveForwardedRequest(
         _ message: PeerMessage, _ reader: inout WireReader, tracedBy trace: TraceContext?,
         unless overload: OperationFailure?, over rpc: inout PeerRPC, at now: Moment
@@ -121,7 +121,7 @@ struct WriteCoordinator: ~Copyable {
                 ? try reader.readForwardedMessage()
                 : try reader.readLegacyForwardedMessage(kind: kind, timeout: configuration.writeTimeout)
         } catch {
-            // A newer version may have further decisions, conditions and edits.
+            // A newer release may send operations, conditions and edits that this node does not know.
             guard kind == DataKind.forwardedRequest, case .invalidValue = error else { throw error }
             return rpc.decline(kind: kind, header, on: link, at: now)
         }
@@ -135,7 +135,7 @@ struct WriteCoordinator: ~Copyable {
             replica.copyHolders.addWaiter(
                 holder, for: NearCache.hash(of: sent.operation.key.span), at: now.wall)
         }
-        // A little less than the sender waits, so that it hears which owners were silent.
+        // The timeout is a little shorter than the sender's, so that the sender still learns which owners were silent.
         let forwarded = ForwardedRequest(
             sent.operation, sent.concern,
             for: .peer(link, request: header.request, ForwardingDialect(kind: kind)),
@@ -151,7 +151,7 @@ struct WriteCoordinator: ~Copyable {
         } else if sent.operation.isPlainRead,
             now.wall > sent.options.deadline.wall + configuration.readTimeout
         {
-            // The sender has given it up. If this node's clock is wrong instead, the next attempt goes by that clock.
+            // The sender has given the read up. If this node's clock is wrong instead, the retry's deadline follows that clock.
             step = .answer(forwarded, .again)
         } else {
             step = .route(forwarded)
@@ -159,7 +159,7 @@ struct WriteCoordinator: ~Copyable {
         proceed(step, over: &rpc, at: now)
     }
 
-    /// Tells a member that is about to decide what this node knows of a key.
+    /// Answers a peer's ``ReplicaQueryRequest``.
     func serveReplicaQuery(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
@@ -174,7 +174,7 @@ struct WriteCoordinator: ~Copyable {
         }
     }
 
-    /// Reads the answer to a question; returns `false` when it is of a kind that does not answer it.
+    /// Reads a peer's answer to a question; returns `false` when its kind does not fit the question.
     mutating func receive(
         kind: UInt8, _ reader: inout WireReader, _ header: DataHeader, to question: Question,
         over rpc: inout PeerRPC, at now: Moment
@@ -210,7 +210,7 @@ struct WriteCoordinator: ~Copyable {
         return true
     }
 
-    /// Takes over an order that was sent in a request batch; returns the request under which its answer is expected.
+    /// Takes over a request that was sent in a batch; returns the key under which its answer is expected.
     mutating func adopt(
         _ forwarded: consuming ForwardedRequest, sentTo node: UInt16, in ownership: Ownership,
         _ dispatch: RequestForwarder.Dispatch, over rpc: inout PeerRPC, at now: Moment
@@ -218,7 +218,7 @@ struct WriteCoordinator: ~Copyable {
         forwarder.adopt(forwarded, sentTo: node, in: ownership, dispatch, over: &rpc, at: now)
     }
 
-    /// The answer to such an order has come with its request batch; the new entry `isMerged` already if it came along.
+    /// Takes the answer to an adopted request from its batch's reply; `isMerged` if the new entry has been stored already.
     mutating func receive(
         _ answer: ForwardedAnswer, isMerged: Bool = false, clock: HybridTimestamp,
         to request: PeerRequest.Key,
@@ -231,7 +231,7 @@ struct WriteCoordinator: ~Copyable {
             over: &rpc, at: now)
     }
 
-    /// Forgets such an order, unless it has been sent elsewhere or answered meanwhile; returns whether it did.
+    /// Drops an adopted request, unless it has been sent elsewhere or answered meanwhile; returns whether it did.
     mutating func withdraw(_ request: PeerRequest.Key, over rpc: inout PeerRPC) -> Bool {
         guard case .write(.forwarded(let key)) = rpc[request]?.purpose, forwarder.withdraw(key) else {
             return false
@@ -240,7 +240,7 @@ struct WriteCoordinator: ~Copyable {
         return true
     }
 
-    /// A question will not be answered; `wasSent` tells whether it may have been acted on all the same.
+    /// Handles a question that will get no answer; `wasSent` tells whether the peer may have acted on it nonetheless.
     mutating func fail(_ question: Question, wasSent: Bool, over rpc: inout PeerRPC, at now: Moment) {
         let step =
             switch question {
@@ -256,7 +256,7 @@ struct WriteCoordinator: ~Copyable {
         proceed(step, over: &rpc, at: now)
     }
 
-    /// Gives an order that waits for a lock its turn.
+    /// Gives a request that waits for a key lock its turn.
     mutating func resume(_ waiter: LockWaiter, over rpc: inout PeerRPC, at now: Moment) {
         guard let forwarded = lockWaits.beginTurn(of: waiter) else { return }
         proceed(.route(forwarded), over: &rpc, at: now)
@@ -280,7 +280,7 @@ struct WriteCoordinator: ~Copyable {
 
     // MARK: Steps
 
-    /// Takes an order from step to step until it has to wait; whatever is tried again waits first, so this ends.
+    /// Takes a request from step to step until it has to wait; the loop ends because every retry waits first.
     private mutating func proceed(_ first: consuming ForwardingStep?, over rpc: inout PeerRPC, at now: Moment)
     {
         var next = first
@@ -321,7 +321,7 @@ struct WriteCoordinator: ~Copyable {
                 return .pace(forwarded, answer)
             case .needs(let reason):
                 let isPrimary = replica.ownership.isPrimary(of: forwarded.slot)
-                // The slots may have been placed anew since the order was routed.
+                // The placement may have changed since the request was routed.
                 guard isPrimary || replica.ownership.owns(forwarded.slot) else {
                     return .retry(forwarded, after: .notPrimary)
                 }
@@ -337,7 +337,7 @@ struct WriteCoordinator: ~Copyable {
         }
     }
 
-    /// Replicates what was decided here.
+    /// Replicates the writes that this node has just executed.
     private mutating func spread(
         _ applied: ForwardedRequestExecutor.Applied, of forwarded: ForwardedRequest,
         after findings: ReplicaQuery.Findings?,
@@ -403,7 +403,7 @@ struct WriteCoordinator: ~Copyable {
                 let written = replica.recentWrites.exactVersion(
                     ofKey: forwarded.operation.key, at: replica, now.wall),
                 form?.metadata.version ?? .least < written,
-                // What the primary has stamped itself and lacks, it has evicted.
+                // If the primary lacks a version that it assigned itself, it has evicted the entry, and its answer stands.
                 written.origin != replica.ownership.primaryOrigin(of: forwarded.slot)
             {
                 told = nil
@@ -422,7 +422,7 @@ struct WriteCoordinator: ~Copyable {
 
     // MARK: Admission
 
-    /// Requires that keys and values are within their limits, and that a transaction is decided here or fits into a message.
+    /// Throws unless keys and values are within their limits, and a transaction either runs here or fits into one message.
     private func check(_ operation: KeyOperation, under ownership: Ownership) throws(OperationFailure) {
         switch operation {
         case .read(let key, _):
@@ -438,7 +438,7 @@ struct WriteCoordinator: ~Copyable {
         case .transaction(let transaction):
             for key in transaction.keys { try replica.check(key: key) }
             guard !replica.decidesTogether(transaction.slots, under: ownership) else { return }
-            // Whoever asked has seen another ownership a moment ago.
+            // The caller combined these slots under an ownership that has just been replaced.
             guard transaction.slots.count == 1 else { throw .notReady }
             let maximum = 2 * replica.store.configuration.maximumValueByteCount
             guard transaction.byteCount <= maximum else {
@@ -447,7 +447,8 @@ struct WriteCoordinator: ~Copyable {
         }
     }
 
-    /// Whether a blind write is stamped here at once: with the concern `local`, unless it would be lost for lack of room on its way.
+    /// Whether this node stamps a blind write itself, as it does for the concern `local` unless a full outbox
+    /// would lose the write.
     private func isImmediate(
         _ forwarded: ForwardedRequest, _ ownership: Ownership, over rpc: borrowing PeerRPC, at now: Moment
     ) -> Bool {
@@ -458,12 +459,12 @@ struct WriteCoordinator: ~Copyable {
         // A leaving node replicates to the next owners, and the present primary, which answers its reads, may be none of them.
         guard ownership.ordering === ownership.table else { return false }
         guard !ownership.owns(forwarded.slot) else { return true }
-        // Nobody waits for what a guest may have accepted.
+        // A guest (weight 0) stamps nothing, because the other members never wait for a guest's writes.
         guard !ownership.isGuest else { return false }
         for case let outbox? in ownership.table.owners(of: forwarded.slot).map({ ownership.outboxes[Int($0)] }
         )
         where !outbox.canCarry(byteCount: forwarded.operation.byteCount) {
-            // To wait for an owner that takes nothing would help nobody.
+            // The full outbox of an unreachable or silent owner does not count, because waiting would not drain it.
             if !rpc.isUnreachable(outbox.address, at: now), !rpc.isSilent(outbox.address, at: now) {
                 return false
             }
