@@ -8,7 +8,7 @@ package import GridStore
 import GridVersioning
 package import GridWire
 
-/// What one I/O loop does with data: it routes operations of users and messages of peers to its components.
+/// Routes the users' operations and the peers' messages of one I/O loop to the components that handle them.
 ///
 /// A node has one data plane per loop, numbered from 0; each has connections of its own to the peers, and all share
 /// one ``Replica``. The outbox of a peer is flushed by the plane whose number is the outbox's number modulo the
@@ -42,7 +42,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private var copyLeases: CopyLeases
     private var traces = RequestTraces()
     private var ownership = Ownership.none
-    /// Names the next operation or survey of a user.
+    /// The ID of the next operation or cluster query of a user.
     private var nextNumber: UInt64 = 0
 
     /// Makes a plane whose `clock` tells the time within a long event, give or take a few milliseconds.
@@ -83,7 +83,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
 
     /// When ``reachedDeadline(at:into:)`` is due, or `nil` when the plane waits for nothing.
     ///
-    /// It is mutating for the same reason as that of ``Node``.
+    /// The getter is mutating for the same reason as that of ``Node``.
     package var nextDeadline: Instant? {
         mutating get {
             rpc.skipObsoleteAlarms()
@@ -171,7 +171,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         rpc.flush()
     }
 
-    /// Sends the requests that were gathered for other members; due once the driver has begun all that it has at hand.
+    /// Sends the open request batches; the driver calls it once it has begun all the requests that it has at hand.
     package mutating func sendRequestBatches(at now: Moment, into effects: inout DataPlaneEffects) {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
@@ -181,7 +181,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         rpc.flush()
     }
 
-    /// Something waits in an outbox that this plane flushes.
+    /// Schedules the flush of an outbox of this plane that has something to send.
     package mutating func outboxWoke(_ outbox: Outbox, at now: Moment, into effects: inout DataPlaneEffects) {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
@@ -189,7 +189,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         removals.claim(at: now)
     }
 
-    /// It is the turn of an order of this plane that waits for a key lock.
+    /// Gives a request of this plane that waits for a key lock its turn.
     package mutating func resume(_ waiter: LockWaiter, at now: Moment, into effects: inout DataPlaneEffects) {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
@@ -198,7 +198,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         rpc.flush()
     }
 
-    /// The ``Upkeep`` has done its part of a comparison.
+    /// Continues a replica comparison after the ``Upkeep`` has done its part.
     package mutating func resume(
         with result: ComparisonResult, at now: Moment, into effects: inout DataPlaneEffects
     ) {
@@ -214,9 +214,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         rpc.flush()
     }
 
-    /// Another ownership was published.
+    /// Switches to a newly published ownership.
     ///
-    /// Connections to members that no longer take part are dropped, and what they were asked fails.
+    /// The plane drops its connections to departed members, and fails the requests that were pending on them.
     package mutating func ownershipChanged(
         to ownership: Ownership, at now: Moment, into effects: inout DataPlaneEffects
     ) {
@@ -229,7 +229,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         rpc.proximity = ownership.proximity
         reads.ownershipChanged(to: ownership)
         for address in departed {
-            // Answers to orders may be on their way from a member that has left, or to it; without them nobody knows what was decided.
+            // Answers to forwarded requests may be in transit to or from the member, so the connection stays a little longer.
             if writes.count + batcher.count + polls.count > 0, !rpc.isSilent(address, at: now) {
                 let delay =
                     replica.completeness.haveLeft(
@@ -252,7 +252,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 into: &rpc.effects.links)
         }
         for link in dropped { failRequests(on: link, wereSent: true, at: now) }
-        // A connection to another zone takes too long to be made by the first request.
+        // Connect to new members of other zones now, because the handshake would delay the first request too long.
         for member in ownership.others
         where formerIndexes[Int(member)] == nil && !ownership.proximity.zone(of: member).isLocal {
             rpc.probe(ownership.addresses[Int(member)], at: now)
@@ -267,7 +267,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
-        // The next connection may get no answer, and a request has no time to wait for the member twice.
+        // Keep counting the silence: a new connection may get no answer either, and a request has no time to wait twice.
         if lost.reason == .reset, let start = lost.silentSince, ownership.addresses.contains(lost.address) {
             rpc.links.probe(lost.address, since: start, at: now.instant, into: &rpc.effects.links)
         }
@@ -278,8 +278,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
 
     /// Begins what a user asks for; what this node can answer by itself is answered at once.
     ///
-    /// Of a read the user needs only `part`. Peers that are asked for it hear of its `trace`. A caller that gives `name` does so for
-    /// all its requests, and never the same for two that are under way.
+    /// Of a read the user needs only `part`. The `trace` is passed on to the peers that are asked. A caller that supplies a
+    /// `name` must do so for all its requests, and the names of those under way must differ.
     package mutating func begin(
         _ request: CacheRequest, part: ValuePart = .whole, size: RequestSize = .ignored,
         tracedBy trace: TraceContext? = nil, named name: OperationID? = nil, at now: Moment,
@@ -310,7 +310,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
     }
 
-    /// The same for a request whose bytes are only lent; its answer is always a ``CompletedOperation``.
+    /// Begins a request whose key and operand are borrowed; its answer is always a ``CompletedOperation``.
     ///
     /// The ``ChangeWatch`` may not hear of later changes of its key.
     package mutating func begin(
@@ -391,7 +391,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             at: now, into: &effects)
     }
 
-    /// Sees to it that the lease for near copies from a member is renewed.
+    /// Starts renewing the lease for near copies from a member, unless a plane does so already.
     private mutating func leaseCopies(
         from node: UInt16?, under ownership: Ownership, at now: Moment, into effects: inout DataPlaneEffects
     ) {
@@ -414,7 +414,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
     }
 
-    /// Begins to read what one member holds of a key, for people who want to know where copies differ.
+    /// Begins to read one member's copy of a key, so that an operator can see where copies differ.
     ///
     /// Nobody else is asked, and nothing is repaired. `owner` is a position in the placement of `ownership`.
     package mutating func beginInspection(
@@ -430,7 +430,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
     }
 
-    /// Begins what a user asks for; the answer comes as a ``CompletedQuery``, perhaps with the effects of this call.
+    /// Begins a cluster query; the answer comes as a ``CompletedQuery``, perhaps with the effects of this call.
     package mutating func begin(
         _ clusterQuery: ClusterQuery, at now: Moment, into effects: inout DataPlaneEffects
     ) -> ClusterQueryID {
@@ -439,7 +439,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         let id = ClusterQueryID(rawValue: nextNumber)
         nextNumber += 1
         do throws(OperationFailure) {
-            // It is the back-pressure of publishers and precedes a shutdown, so it must not fail. A caller has one at a time.
+            // A visibility query must not fail: publishers and shutdown wait on it. Each caller has only one at a time.
             if clusterQuery != .visibility { try queries.checkCapacity(for: clusterQuery) }
             switch clusterQuery {
             case .flush(let space): fences.begin(id, of: space, over: &rpc, at: now)
@@ -464,7 +464,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
 
     /// Gives a message to every member, this one included, or only to `receiver`, once the writes before it are visible.
     ///
-    /// While too many messages wait, that of a sender who `canWait` is taken all the same, and any other is dropped.
+    /// While too many messages wait, a message is dropped unless its sender `canWait`.
     ///
     /// - Returns: whether such a sender should now wait for a ``GridReplication/ClusterQuery/visibility``.
     @discardableResult
@@ -486,9 +486,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
     /// Whether messages or answers wait until the writes before them are visible.
     package var holdsNotices: Bool { barrier.heldByteCount > 0 }
 
-    /// Why no further operation may begin, if that is so.
+    /// The error for a new operation if too many are under way.
     private var overload: OperationFailure? {
-        // Mutating, or the whole plane would be copied to lend it.
+        // The getter is mutating because a nonmutating one would copy the whole plane.
         @inline(__always) mutating get {
             let (count, maximum) = (operationCount, configuration.maximumOperationCount)
             return count < maximum ? nil : .overloaded(pending: count, maximum: maximum)
@@ -587,7 +587,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case DataKind.changes: try changes.serve(message, &reader, over: &rpc, at: now)
         case DataKind.drain: barrier.serve(message, over: &rpc, at: now)
         case DataKind.postponement:
-            // A leave that waited would seem to make no progress.
+            // A leaving node does not delay its handoff, because its leave would then seem to make no progress.
             guard !replica.isLeaving else { return }
             rpc.outbox(behind: link, in: replica.ownership)?.postponeLaterHandoffs(
                 until: now.instant + Handoff.postponement)
@@ -616,7 +616,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
 
     private var responder: RepairResponder { RepairResponder(replica: replica) }
 
-    /// Hands an answer to whoever asked; one that cannot be read, or does not fit the question, counts as a failure of the peer.
+    /// Passes an answer to the component that asked; an unreadable or mismatched answer counts as a failure of the peer.
     private mutating func receiveAnswer(_ message: PeerMessage, _ reader: inout WireReader, at now: Moment)
         throws(WireError)
     {
@@ -691,7 +691,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
 
     // MARK: Failures
 
-    /// A request will not be answered; `wasSent` tells whether the peer may have acted on it all the same.
+    /// Handles a request that will get no answer; `wasSent` tells whether the peer may have acted on it nonetheless.
     private mutating func fail(_ request: PeerRequest, _ key: PeerRequest.Key, wasSent: Bool, at now: Moment)
     {
         switch request.purpose {
@@ -743,15 +743,15 @@ package struct DataPlane: ~Copyable, LinkOwner {
 }
 
 extension PeerRequest {
-    /// Who is told of the answer; members are named by their index in the ownership that the asker goes by.
+    /// Which component gets the answer; members are named by their index in the ownership that this component used.
     enum Purpose: Sendable {
         case requestBatch(RequestBatcher.Key)
         case read(ReadCoordinator.Key, node: UInt16)
         case sharedPoll(SharedPolls.Key, node: UInt16)
         case boundedRead(BoundedReadCoordinator.Key, node: UInt16)
-        /// The question of a bounded read to another member.
+        /// A request for a member's watermark, on behalf of a bounded read.
         case watermark
-        /// The same question of the ``RemovalHorizon``.
+        /// A request for a member's watermark, on behalf of the ``RemovalHorizon``.
         case removalHorizon
         case write(WriteCoordinator.Question)
         case flush(FlushCoordinator.Key, node: UInt16)
@@ -760,7 +760,7 @@ extension PeerRequest {
         case changes(ChangeQueries.Key, node: UInt16)
         case barrier(DeliveryBarrier.Key, node: UInt16)
         case visibility(node: UInt16)
-        /// The acknowledgement of the news up to a message.
+        /// A request to acknowledge the invalidations up to the message with this number.
         case invalidations(Outbox, number: UInt64)
         /// A batch for the owner behind an outbox, sent to it or to a member that passes it on.
         case batch(Outbox, isIndirect: Bool)
@@ -768,7 +768,7 @@ extension PeerRequest {
         case indirectBatch(LinkID, request: UInt64)
         /// A question of anti-entropy to the owner behind an outbox.
         case comparison(Outbox)
-        /// A question of a survey to one member.
+        /// The request of a cluster query to one member.
         case clusterQuery(ClusterQueries.Key)
 
         /// Bulk requests keep their order, but other messages may overtake them.

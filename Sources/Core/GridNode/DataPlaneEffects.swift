@@ -11,7 +11,7 @@ package struct OperationID: Hashable, Sendable {
     }
 }
 
-/// How a request of a user stands after it began.
+/// The state of a user's request right after it was begun.
 package enum BegunOperation: Hashable, Sendable {
     case answered(CacheAnswer)
     /// The answer comes as a ``CompletedOperation``.
@@ -29,7 +29,7 @@ package struct ClusterQueryID: Hashable, Sendable {
     package let rawValue: UInt64
 }
 
-/// A survey that has come to its end.
+/// A cluster query that has ended.
 package struct CompletedQuery: Hashable, Sendable {
     package let clusterQuery: ClusterQueryID
     package let result: Result<ClusterQueryResults, OperationFailure>
@@ -39,25 +39,25 @@ package struct CompletedQuery: Hashable, Sendable {
 package struct DataPlaneEffects: LinkEffects, Sendable {
     /// What to do with connections, in order.
     package var links: [LinkEffect] = []
-    /// The users' operations that are decided.
+    /// The users' operations that have been answered.
     package var completed: [CompletedOperation] = []
     package var completedQueries: [CompletedQuery] = []
-    /// What other members publish, for those who listen here.
+    /// The messages that other members have published, for this node's subscribers.
     package var messages: [ChannelMessage] = []
-    /// What peers asked for clients that trace their requests.
+    /// The requests of peers that belong to a client's trace.
     package var traced: [TracedRequest] = []
     /// The outboxes that have something to send; their flushers must be told.
     package var wokenOutboxes: [Outbox] = []
-    /// The orders whose key locks were released; their data planes must be told.
+    /// The requests whose key locks were released; their data planes must be told.
     package var wokenWaiters: [LockWaiter] = []
-    /// A member that places the slots otherwise: the control plane is to compare views with it.
+    /// A member whose placement differs from this node's, and with which the control plane must compare views.
     package var dissenter: NodeAddress?
     /// Whether requests have begun to wait for ``DataPlane/sendRequestBatches(at:into:)``.
     package var hasOpenRequestBatches = false
 
     package init() {}
 
-    /// Has the flusher of an outbox told, if what was put in asks for that.
+    /// Adds the outbox to `wokenOutboxes` if the admission requires that.
     mutating func wake(_ outbox: Outbox, after admission: Outbox.Admission) {
         if admission == .wakesFlusher { wokenOutboxes.append(outbox) }
     }
@@ -69,7 +69,7 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
 
     /// Forgets everything, keeping the memory.
     package mutating func removeAll() {
-        // Most events have few effects, and an empty list is not emptied for free.
+        // Most events have few effects, and `removeAll` has a cost even for an empty array.
         if !links.isEmpty { links.removeAll(keepingCapacity: true) }
         if !completed.isEmpty { completed.removeAll(keepingCapacity: true) }
         if !completedQueries.isEmpty { completedQueries.removeAll(keepingCapacity: true) }

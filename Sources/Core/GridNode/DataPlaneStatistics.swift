@@ -8,13 +8,13 @@ package struct DataPlaneStatistics: Hashable, Sendable {
     package var droppedNoticeCount: UInt64 = 0
     /// Operations that needed other nodes.
     package var remoteOperationCount: UInt64 = 0
-    /// Operations that ended without a proper answer.
+    /// Operations that ended with an error.
     package var failedOperationCount: UInt64 = 0
     /// Batches that were sent to owners.
     package var sentBatchCount: UInt64 = 0
     /// Batches that had to be sent again.
     package var retriedBatchCount: UInt64 = 0
-    /// Batches of other members that were passed on to owners whom those did not reach.
+    /// Batches that this node relayed for members that could not reach the owner directly.
     package var indirectBatchCount: UInt64 = 0
     /// Owners that were sent a newer version because a read found them behind.
     package var repairedCopyCount: UInt64 = 0

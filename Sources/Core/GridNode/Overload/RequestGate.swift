@@ -4,18 +4,18 @@ package import GridReplication
 
 /// Makes the requests of users wait, before their timeouts begin, while a data plane has enough under way.
 ///
-/// Small requests are limited by their number and large ones by their bytes, so that neither kind waits behind the other. Those who
-/// wait take turns: a client with a long pipeline queues again after each turn, and urgent requests overtake it.
+/// Small requests are limited by their number and large ones by their bytes, so that neither kind waits behind the other. Waiting
+/// clients take turns: one with a long pipeline queues again after each turn, and urgent requests overtake it.
 ///
 /// The driver of a plane owns its gate, and uses it on the plane's thread only.
 package final class RequestGate {
-    /// What a request that is under way takes of a window.
+    /// The share of a ``RequestWindow`` that one request in flight occupies.
     package struct Charge: Sendable {
         fileprivate let cost: Int
         fileprivate let beganAt: Instant
     }
 
-    /// One kind of request, and those who wait to begin one.
+    /// The window for small or for large requests, and the clients that wait for room in it.
     package final class Lane {
         fileprivate struct Turn {
             let take: () -> Void
@@ -44,33 +44,33 @@ package final class RequestGate {
 
     /// How many urgent turns, of one request each, come before an ordinary one, which may be a whole pipeline.
     private static let urgentTurnCount = 64
-    /// For how long turns are taken before the thread looks after others.
+    /// How long `serve` gives turns in one lane before the thread returns to its other work.
     private static let servingTime = Duration.milliseconds(8)
 
-    /// Called when ``serve(at:clock:)`` has to follow soon, but not from within this call.
+    /// Asks the driver to call ``serve(at:clock:)`` soon, but not from within this closure.
     package var onDue: (() -> Void)?
 
     private let small: Lane
     private let large: Lane
     private var isServingDue = false
 
-    /// `byteLimit` is what large requests may have under way.
+    /// Makes a gate that allows large requests up to `byteLimit` bytes in flight.
     package init(for configuration: DataPlaneConfiguration, byteLimit: Int) {
         let timeout = min(configuration.readTimeout, configuration.writeTimeout)
         small = Lane(RequestWindow(limit: 32, within: 4...4_096, timeout: timeout))
         large = Lane(RequestWindow(limit: 64 << 10, within: (8 << 10)...byteLimit, timeout: timeout))
     }
 
-    /// What large requests may have under way at each of so many planes.
+    /// How many bytes of large requests each of `planeCount` planes may have in flight.
     ///
-    /// A request has several copies on its way, and none of them counts against the memory limit.
+    /// The share is small because a request is copied several times on its way, and no copy counts against the memory limit.
     package static func byteLimit(memoryLimitInBytes: Int, planeCount: Int) -> Int {
         max(memoryLimitInBytes / 64 / planeCount, 1 << 20)
     }
 
     package func lane(byteCount: Int) -> Lane { byteCount > RequestSize.smallByteCount ? large : small }
 
-    /// Where a request that moves so many bytes has to wait; `nil` when it may begin.
+    /// The lane in which a request of `byteCount` bytes has to wait; `nil` when it may begin.
     package func obstacle(byteCount: Int, at now: Instant) -> Lane? {
         let lane = lane(byteCount: byteCount)
         return (lane.waitingCount == 0 || lane.isInTurn) && lane.window.hasRoom(at: now) ? nil : lane
@@ -83,7 +83,7 @@ package final class RequestGate {
         return Charge(cost: cost, beganAt: now)
     }
 
-    /// The request has been answered.
+    /// Stops counting a request that has been answered.
     package func release(_ charge: Charge, with answer: borrowing CacheAnswer, at now: Instant) {
         let outcome: RequestWindow.Outcome =
             switch answer {
@@ -105,7 +105,7 @@ package final class RequestGate {
 
     /// Gives turns while there is room and time; returns when it has to be called again if nothing is released before.
     ///
-    /// `clock` tells how far the work of the turns has brought the thread.
+    /// `clock` returns the current time, which advances while the turns run.
     package func serve(at now: Instant, clock: () -> Instant) -> Instant? {
         for lane in [small, large] where lane.waitingCount > 0 {
             let end = clock() + Self.servingTime
@@ -121,7 +121,7 @@ package final class RequestGate {
             .map { $0.window.hasRoom(at: now) ? now : $0.window.reviewAt }.min()
     }
 
-    /// Gives everybody a last turn, in which requests have to fail.
+    /// Gives every waiting client a last turn, in which its requests must fail.
     package func close() {
         onDue = nil
         for lane in [small, large] {

@@ -3,7 +3,7 @@ import GridLink
 import GridReplication
 import GridVersioning
 
-/// The one rule for which requests of a peer are not carried out at their first attempt; see ``GridReplication/RequestSize``.
+/// Decides which requests of a peer are postponed at their first attempt; see ``GridReplication/RequestSize``.
 ///
 /// The reply costs a few bytes, and the peer begins the request again with a new timeout. Silence would be cheaper for a late request,
 /// but then a wrong clock could fail every one.
@@ -12,10 +12,10 @@ struct RequestPostponement {
     static var smallByteCount: Int { RequestSize.smallByteCount }
     /// A longer value is never sent at the first attempt.
     private static let largeByteCount = 256 << 10
-    /// From so many unsent bytes on a connection only small values are sent on it.
+    /// A connection with this many unsent bytes is backed up, and only small values are sent on it.
     private static let backlogByteCount = 1 << 20
 
-    /// The other half of the timeout is left for the reply.
+    /// Half of the timeout, after which a request is late; the other half is left for the reply.
     private let maximumAgeInMilliseconds: UInt64
 
     init(_ configuration: DataPlaneConfiguration) {

@@ -1,10 +1,10 @@
 import GridDeterminism
 
-/// How much a data plane may have under way: as much as its slowest peer answers well within the timeouts.
+/// Limits what a data plane has in flight to what its slowest peer answers well within the timeouts.
 ///
-/// While the limit is reached, it grows as long as all recent answers have been prompt. A late answer halves what is under way.
-/// A request that gets no answer stops counting after a while, and its timeout is late only if no other answer has been prompt
-/// meanwhile. So a silent peer does not hold up the requests for the others.
+/// While the limit is reached, it grows as long as all recent answers are *prompt*, taking at most 30% of the timeout. A *late*
+/// answer, above 40%, halves it. A request without an answer stops counting after at most 80% of the timeout, and its timeout
+/// halves the limit only if no other answer has been prompt meanwhile. So a silent peer does not hold up the requests for others.
 ///
 /// Source: Jacobson, "Congestion Avoidance and Control" (SIGCOMM 1988), with delay as the signal as in Brakmo and Peterson, "TCP Vegas"
 /// (1995).
@@ -16,7 +16,7 @@ struct RequestWindow {
         case timedOut
     }
 
-    /// The requests that began since some time.
+    /// The total cost of the unanswered requests that began in one review interval.
     private struct Generation {
         var beganAt = Instant.zero
         var cost = 0
@@ -27,13 +27,13 @@ struct RequestWindow {
         let timeout: UInt64
         private(set) var longest: UInt64 = 0
         private var expiresAt: UInt64 = 0
-        /// The part that a smaller limit does not remove, such as that of a slow network.
+        /// The part of the delay that a smaller limit does not remove, such as that of a slow network.
         var base: UInt64 = 0 { didSet { tenth = (timeout - base) / 10 } }
         private var tenth: UInt64
 
         init(timeout: UInt64) { (self.timeout, tenth) = (timeout, timeout / 10) }
 
-        /// Whether a time uses more than so many tenths of what the base leaves of the timeout.
+        /// Whether `time` exceeds the base delay by more than `tenths` tenths of the rest of the timeout.
         func exceeds(_ time: UInt64, tenths: UInt64) -> Bool { time > base &+ tenth &* tenths }
 
         mutating func note(_ time: UInt64, at now: UInt64) {
@@ -48,7 +48,7 @@ struct RequestWindow {
     private let bounds: ClosedRange<Int>
     private let reviewInterval: Duration
     private var delay: Delay
-    /// How many quarters the limit has yet to grow by.
+    /// Growth that is too small to add to the limit yet, in quarters of a unit.
     private var remainder = 0
     private var current = Generation()
     private var previous = Generation()
@@ -111,11 +111,11 @@ struct RequestWindow {
             if limit == bounds.lowerBound, outcome == .answered {
                 delay.base = min(now.nanoseconds - beganAt.nanoseconds, delay.timeout / 10 * 8)
             }
-            // A late request may have stopped counting, and so may those that began with it.
+            // If the late request no longer counts, neither do those that began with it, so assume that the window was full.
             let usage = beganAt < previous.beganAt ? limit : min(current.cost + previous.cost + cost, limit)
             (limit, shrunkAt) = (usage / 2, now)
         }
-        // What remains after a round of postponements is no more than the peers have served.
+        // Each postponed request lowers the limit by its cost, which leaves no more than the peers have actually served.
         limit = max(outcome == .postponed ? limit - cost : limit, bounds.lowerBound)
     }
 

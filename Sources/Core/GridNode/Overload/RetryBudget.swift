@@ -13,7 +13,7 @@ struct RetryBudget: Sendable {
     private static let refillNanoseconds: UInt64 = 10_000_000
     private static let wastedBytesPerRetry = 4 << 10
 
-    /// How many retries are allowed; below zero for what is owed.
+    /// How many retries are allowed; negative when the budget is overdrawn.
     private var balance = RetryBudget.reserveCount
     private var creditedRequestCount: UInt64 = 0
     private var refilledAt = Instant.zero

@@ -5,15 +5,15 @@ package import GridWire
 
 /// A state machine that talks to peers over the connections of one lane.
 ///
-/// The driver reports what happens to connections; everything that is the same for every lane, reading frames,
-/// handshakes, supervision, is done here, and the machine sees messages and losses only.
+/// The driver reports what happens to connections. This protocol handles what is the same for every lane (reading frames,
+/// handshakes and supervision), so the state machine sees only messages and lost connections.
 package protocol LinkOwner: ~Copyable {
     associatedtype Effects: LinkEffects
 
     var links: LinkTable { get set }
 
-    // What follows has one implementation for all machines. As requirements these are compiled once for each of
-    // them; as mere extensions every driver would run them unspecialised.
+    // These methods have one implementation for all state machines. As requirements they are specialised for each; as mere
+    // extension methods, every driver would call them unspecialised.
 
     mutating func accept(_ peer: AcceptedPeer, at now: Moment, into effects: inout Effects) -> LinkID
     mutating func opened(_ link: LinkID, at now: Moment, into effects: inout Effects)
@@ -31,7 +31,7 @@ package protocol LinkOwner: ~Copyable {
         kind: UInt8, _ payload: Span<UInt8>, on link: LinkID, at now: Moment, into effects: inout Effects
     ) throws(WireError)
 
-    /// A connection is gone: nothing that was sent on it and not answered can be counted on.
+    /// Handles a lost connection; the peer may or may not have received the requests on it that have no answer.
     mutating func linkWasLost(_ lost: LostLink, at now: Moment, into effects: inout Effects)
 }
 
@@ -49,13 +49,13 @@ extension LinkOwner where Self: ~Copyable {
         return link
     }
 
-    /// A connection that was asked for stands.
+    /// Starts the handshake on an outgoing connection that has been opened.
     package mutating func opened(_ link: LinkID, at now: Moment, into effects: inout Effects) {
         links.opened(link, at: now.instant, into: &effects.links)
         links.flush(into: &effects.links)
     }
 
-    /// A connection ended, or could not be made.
+    /// Handles a connection that has ended, or could not be made.
     package mutating func closed(
         _ link: LinkID, reason: LostLink.Reason, at now: Moment, into effects: inout Effects
     ) {
@@ -64,7 +64,7 @@ extension LinkOwner where Self: ~Copyable {
         links.flush(into: &effects.links)
     }
 
-    /// Bytes arrived; they are untrusted.
+    /// Handles untrusted bytes from a connection.
     package mutating func receive(
         _ bytes: Span<UInt8>, on link: LinkID, at now: Moment, into effects: inout Effects
     ) {
@@ -86,7 +86,7 @@ extension LinkOwner where Self: ~Copyable {
         links.flush(into: &effects.links)
     }
 
-    /// A datagram arrived; it is untrusted, and may be late or have arrived before.
+    /// Handles an untrusted datagram, which may be late or a duplicate.
     package mutating func receiveDatagram(
         _ bytes: Span<UInt8>, on link: LinkID, at now: Moment, into effects: inout Effects
     ) {
@@ -108,7 +108,7 @@ extension LinkOwner where Self: ~Copyable {
         kind: UInt8, _ payload: Span<UInt8>, on link: LinkID, at now: Moment, into effects: inout Effects
     ) throws(WireError) {
         guard kind < HandshakeKind.firstUpperKind else {
-            // Before the handshake is done, nothing else is believed.
+            // No other message is accepted before the handshake is done.
             guard links.isEstablished(link) else {
                 throw .invalidValue(field: "frame before handshake", value: UInt64(kind))
             }

@@ -10,16 +10,16 @@ import GridWire
 /// The connections of one data plane, and the requests that wait for an answer on them.
 ///
 /// It stamps every message with the hybrid clock, knows what each peer understands, and tells a silent peer from a busy one.
-/// It is the only way out of a component: what the driver has to do is gathered here, too.
+/// The plane's components produce all their output through it, so it also collects the effects for the driver.
 struct PeerRPC: ~Copyable {
     enum Alarm: Hashable, Sendable {
-        /// To give up a request.
+        /// Gives up a request.
         case request(PeerRequest.Key)
-        /// To close the connections to where a member was.
+        /// Closes the connections to the address of a departed member.
         case disconnect(NodeAddress)
-        /// To fail the requests that wait for a connection to be made; the attempt itself goes on.
+        /// Fails the requests that wait for a connection to be made; the connection attempt itself goes on.
         case withdraw(LinkID)
-        /// To advance the ``VisibilityBarrier``.
+        /// Advances the ``VisibilityBarrier``.
         case visibility
     }
 
@@ -32,9 +32,9 @@ struct PeerRPC: ~Copyable {
     /// The driver's buffer, which the plane lends for the time of one event.
     var effects = DataPlaneEffects()
 
-    /// That of the ownership which the plane was last told of.
+    /// The proximity of the latest ownership that the plane was told of.
     var proximity = Proximity.none { didSet { spansZones = proximity.spansZones } }
-    /// Every message asks, and this costs no reference.
+    /// A copy of `proximity.spansZones`, which every message can read without retaining the object.
     private(set) var spansZones = false
 
     private let clock: HybridLogicalClock
@@ -67,7 +67,7 @@ struct PeerRPC: ~Copyable {
         return ask(address, kind: kind, as: request, at: now, payload) ? request : nil
     }
 
-    /// Names a request before its content is known; it has to be asked or cancelled.
+    /// Allocates the key of a request before its content is known; the caller must `ask` or `take` it later.
     mutating func reserve(_ purpose: PeerRequest.Purpose, at now: Moment) -> PeerRequest.Key {
         requests.insert(PeerRequest(link: LinkID(rawValue: 0), purpose: purpose, sentAt: now.instant))
     }
@@ -122,7 +122,7 @@ struct PeerRPC: ~Copyable {
         effects.completed.append(CompletedOperation(operation: operation, answer: answer))
     }
 
-    /// Has the caller of a request begin it again, with room for an answer of that length.
+    /// Tells the caller of a request to begin it again, with room for an answer of that length.
     mutating func postpone(_ operation: OperationID, byteCount: Int) {
         let answer = CacheAnswer.failed(.postponed(RequestSize(byteCount: byteCount)))
         effects.completed.append(CompletedOperation(operation: operation, answer: answer))
@@ -203,7 +203,7 @@ struct PeerRPC: ~Copyable {
 
     func isPending(_ key: PeerRequest.Key) -> Bool { requests.contains(key) }
 
-    /// Stops waiting for a request, and returns it unless that was done before.
+    /// Stops waiting for a request, and returns it if it was still pending.
     @discardableResult
     mutating func take(_ key: PeerRequest.Key) -> PeerRequest? { requests.remove(key) }
 
@@ -237,7 +237,7 @@ struct PeerRPC: ~Copyable {
         links.peer(of: link).flatMap(ownership.outbox)
     }
 
-    /// Whether a member may be sent what needs `capability`: its handshake says so, or gossip while there has been none.
+    /// Whether a member supports `capability`, according to its handshake, or to gossip if there has been no handshake yet.
     func member(_ node: UInt16, of ownership: Ownership, supports capability: Capabilities) -> Bool {
         let known =
             links.capabilities(at: ownership.addresses[Int(node)])
@@ -255,7 +255,7 @@ struct PeerRPC: ~Copyable {
             ?? false
     }
 
-    /// Asks a member for a sign of life, because an answer takes long.
+    /// Pings a member whose answer is overdue, in order to tell whether it is busy or silent.
     mutating func probe(_ address: NodeAddress, at now: Moment) {
         links.probe(address, at: now.instant, into: &effects.links)
     }

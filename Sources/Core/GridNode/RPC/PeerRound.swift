@@ -23,14 +23,14 @@ struct PeerRound: Sendable {
 
     var isOver: Bool { waiting.isEmpty }
 
-    /// Whether somebody could not be asked yet.
+    /// Whether any member has yet to be sent its requests.
     var hasUnasked: Bool { waiting.contains { $0.requests == nil } }
 
     var waitingNodes: [UInt16] { waiting.map(\.node) }
 
     /// Gives up the members that are out of reach, and has `ask` send to the others that have not been asked.
     ///
-    /// `ask` returns `nil` to be called again the next time. With `isOverdue` everybody who is waited for is probed.
+    /// If `ask` returns `nil`, the next call tries that member again. With `isOverdue`, every awaited member is probed.
     mutating func advance(
         isOverdue: Bool, over rpc: inout PeerRPC, at now: Moment,
         ask: (UInt16, inout PeerRPC) -> [PeerRequest.Key]?
@@ -48,7 +48,7 @@ struct PeerRound: Sendable {
         }
     }
 
-    /// A request was answered, and is pending no more.
+    /// Updates the round after one of a member's requests has been answered.
     mutating func noteAnswer(from node: UInt16, over rpc: borrowing PeerRPC) {
         guard let index = waiting.firstIndex(where: { $0.node == node }) else { return }
         // Answers come in the order of the requests.
@@ -58,14 +58,14 @@ struct PeerRound: Sendable {
         if waiting[index].requests?.isEmpty == true { waiting.remove(at: index) }
     }
 
-    /// Waits no more for a member.
+    /// Stops waiting for a member, and counts it as missed.
     mutating func giveUp(_ node: UInt16, over rpc: inout PeerRPC) {
         guard let index = waiting.firstIndex(where: { $0.node == node }) else { return }
         for request in waiting.remove(at: index).requests ?? [] { rpc.take(request) }
         missed.append(node)
     }
 
-    /// Waits no more for anybody.
+    /// Stops waiting for all members.
     mutating func giveUp(over rpc: inout PeerRPC) {
         for node in waitingNodes { giveUp(node, over: &rpc) }
     }

@@ -6,16 +6,15 @@ package import GridReplication
 package struct TracedRequest: Hashable, Sendable {
     package enum Kind: String, Hashable, Sendable {
         case read
-        /// To store or delete, whatever there is.
+        /// A blind store or delete.
         case write
-        /// To decide what is to be stored.
+        /// A conditional change.
         case update
         case transaction
     }
 
     package let trace: TraceContext
     package let kind: Kind
-    /// Who asks.
     package let sender: NodeID
 }
 
@@ -42,9 +41,8 @@ extension TracedRequest.Kind {
 
 /// The trace that a peer has announced for its next request.
 ///
-/// A member says so ahead of each request that it sends for a traced operation, and tells the peers that it asks in turn.
+/// A member sends the trace ahead of each request for a traced operation. The receiver does the same for the peers that it asks.
 struct RequestTraces {
-    /// What a peer said of its next request.
     private var announced: (link: LinkID, request: UInt64, trace: TraceContext)?
 
     mutating func announce(_ request: UInt64, on link: LinkID, _ trace: TraceContext) {

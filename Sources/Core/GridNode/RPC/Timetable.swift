@@ -17,7 +17,7 @@ struct Timetable<Task: Sendable>: Sendable {
 
     var count: Int { items.count }
 
-    /// When the first task is due; it is kept apart, because every event asks and looking at the queue copies a task.
+    /// When the first task is due; it is stored because every event reads it, and peeking at the queue would copy a task.
     private(set) var next = Instant.distantFuture
 
     mutating func add(_ task: Task, at instant: Instant) {
@@ -28,7 +28,7 @@ struct Timetable<Task: Sendable>: Sendable {
     /// Removes and returns the first task if it is due.
     mutating func takeDue(at now: Instant) -> Task? { next <= now ? takeFirst() : nil }
 
-    /// Forgets the first tasks as long as they are obsolete, so that nobody is woken for nothing.
+    /// Drops obsolete tasks from the front, so that they cause no wake-up.
     mutating func skip(while isObsolete: (Task) -> Bool) {
         while next != .distantFuture, let first = items.first, isObsolete(first.task) { _ = takeFirst() }
     }

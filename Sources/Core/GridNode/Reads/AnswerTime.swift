@@ -1,9 +1,9 @@
 import GridDeterminism
 
-/// Within which time 95 of 100 answers of a peer come.
+/// An estimate of the p95 of a peer's response times.
 ///
-/// It keeps a single number, which goes up a little for each answer that took longer, and down by a nineteenth of that for
-/// each that did not; so it comes to rest where one in twenty takes longer, and follows when the peer changes.
+/// It keeps a single number, which rises a little for each slower answer, and falls by a nineteenth of that for each faster one.
+/// So it settles where one answer in twenty is slower, and follows changes of the peer's speed.
 ///
 /// Source: Ma, Muthukrishnan, Sandler, "Frugal Streaming for Estimating Quantiles" (2013).
 struct AnswerTime: Hashable, Sendable {

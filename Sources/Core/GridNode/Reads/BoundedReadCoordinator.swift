@@ -8,7 +8,7 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// Reads that want an answer of a proven age: the owners are asked one after the other until one can prove it.
+/// Runs reads with a maximum staleness: it asks the owners in turn until one can prove that its copy is recent enough.
 struct BoundedReadCoordinator: ~Copyable {
     typealias Key = GenerationalTable<Read>.Key
 
@@ -22,11 +22,11 @@ struct BoundedReadCoordinator: ~Copyable {
         /// The owners that may still be asked.
         var unasked: [UInt16]
         var waitingFor: [UInt16] = []
-        /// Who keeps the owners that were asked from proving what they have.
+        /// The members whose missing watermarks kept the owners from giving a proof.
         var holders: [NodeID] = []
         var requests: [PeerRequest.Key] = []
 
-        /// Why nobody can prove anything, when those who are waited for have not answered.
+        /// The error for a read that ends without a proof; it names the `holders` and the owners that have not answered.
         var failure: OperationFailure {
             .stalenessUnproven(
                 holders: holders + ownership.nodes(waitingFor).filter { !holders.contains($0) })
@@ -71,7 +71,7 @@ struct BoundedReadCoordinator: ~Copyable {
         askNextOwner(for: read, over: &rpc, at: now)
     }
 
-    /// An owner has an answer of which it is sure, or cannot be sure; `answer` is `nil` when it says nothing.
+    /// Takes an owner's proven answer, or its report that it has no proof; `answer` is `nil` when the owner does not respond.
     mutating func receive(
         _ answer: BoundedAnswer?, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment
     ) {
@@ -89,7 +89,7 @@ struct BoundedReadCoordinator: ~Copyable {
         }
     }
 
-    /// A member has told its watermark; `nil` when it cannot.
+    /// Takes a member's watermark, which is `nil` when the member cannot answer.
     mutating func receive(
         _ watermark: Watermark?, to request: PeerRequest.Key, over rpc: inout PeerRPC, at now: Moment
     ) {
@@ -108,7 +108,7 @@ struct BoundedReadCoordinator: ~Copyable {
         tell(proofs, over: &rpc, at: now)
     }
 
-    /// An owner asks for this node's watermark.
+    /// Sends this node's watermark to an owner that asks for it.
     func serveWatermark(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
@@ -144,7 +144,7 @@ struct BoundedReadCoordinator: ~Copyable {
 
     // MARK: Private
 
-    /// Asks one more owner; when there is none left to wait for, nobody can prove the age of what it has.
+    /// Asks one more owner, and fails the read when no owner is left to ask or to wait for.
     private mutating func askNextOwner(for key: Key, over rpc: inout PeerRPC, at now: Moment) {
         guard var read = reads[key] else { return }
         guard !read.unasked.isEmpty else {
@@ -161,7 +161,7 @@ struct BoundedReadCoordinator: ~Copyable {
                 read.key, upTo: read.stamp, for: .user(key, node: node), over: &rpc, at: now)
             return tell(proofs, over: &rpc, at: now)
         }
-        // One that is silent does not keep the others from being asked.
+        // A silent owner must not keep the others from being asked.
         timetable.add((key, .askNextOwner), at: now.instant + prover.patience * 3 / 2)
         let request = rpc.ask(
             read.ownership.addresses[Int(node)], kind: DataKind.boundedRead,

@@ -2,11 +2,11 @@ import GridPlacement
 import GridReplication
 import GridVersioning
 
-/// What the other members have told this node about the writes that they have for it, under one ownership.
+/// The watermarks that the other members have sent this node under one ownership.
 ///
-/// A member counts when it places the slots as this node does, and when nothing is on its way any more that was sent before
-/// the latest of them did. It has also compared since what it holds of this node's slots: a member that is gone may have told
-/// only some of the owners, or one that is none.
+/// A member's watermark counts when the member has this node's placement, and has delivered its writes up to the time when the
+/// last member adopted that placement. The member must also have compared its copies of this node's slots since then, because a
+/// member that is gone may have sent a write to only some owners, or to a node that is not an owner.
 struct GatheredWatermarks: Sendable {
     let ownership: Ownership
     /// Whether the comparison is required.
@@ -19,14 +19,14 @@ struct GatheredWatermarks: Sendable {
         watermarks = [Watermark](repeating: .none, count: ownership.table.members.count)
     }
 
-    /// When the last member placed the slots so, as far as is known.
+    /// When the last member adopted this placement, as far as this node knows.
     var placedAt: HybridTimestamp { watermarks.reduce(ownership.placedAt) { max($0, $1.placedAt) } }
 
     mutating func receive(_ watermark: Watermark, from member: UInt16) {
         watermarks[Int(member)] = watermark
     }
 
-    /// The members without whom nobody can say that this node has every write up to `stamp`.
+    /// The members whose watermarks do not yet prove that this node has every write up to `stamp`.
     func missing(upTo stamp: HybridTimestamp) -> [UInt16] {
         let placedAt = placedAt
         return ownership.others.filter { member in
@@ -37,7 +37,7 @@ struct GatheredWatermarks: Sendable {
         }
     }
 
-    /// Up to which stamp this node has every write; `nil` while that is not known of everybody.
+    /// Up to which stamp this node has every write; `nil` until the watermarks of all members count.
     var completeUpTo: HybridTimestamp? {
         guard missing(upTo: .zero).isEmpty else { return nil }
         // A node that is alone has everything.

@@ -1,9 +1,9 @@
 import GridPlacement
 import GridReplication
 
-/// After how long a read asks another owner as well: when the first one has taken longer than 19 of 20 of its answers do.
+/// How long a read waits before it asks another owner as well: the p95 of the first owner's response times.
 struct HedgeDelays: Sendable {
-    /// An owner in this node's zone has so many times as long, because the next one is likely to be in another.
+    /// A read waits this many times as long for an owner in this node's zone, because the hedge is likely to go to another zone.
     private static let crossingFactor = 16
 
     private let range: ClosedRange<Duration>
@@ -26,7 +26,7 @@ struct HedgeDelays: Sendable {
         if ownership === self.ownership { answerTimes[Int(node)].add(time) }
     }
 
-    /// How long those have who are asked first.
+    /// The hedge delay of a read whose first `step` asks one or more owners.
     func delay(after step: ReadOperation.Step, _ ownership: Ownership) -> Duration {
         guard case .ask(let nodes) = step, ownership === self.ownership else { return range.upperBound }
         let slowest =
@@ -34,7 +34,8 @@ struct HedgeDelays: Sendable {
         return delay(max(slowest, range.lowerBound), ofAsking: nodes.last, ownership.proximity)
     }
 
-    /// The same for so many reads in one batch; hedging a large one would multiply the load of a cluster that is merely busy.
+    /// The hedge delay of a batch, which grows with `count`: hedging a large batch would multiply the load of a
+    /// merely busy cluster.
     func delay(ofBatchTo node: UInt16, count: Int, _ ownership: Ownership) -> Duration {
         let usual = ownership === self.ownership ? answerTimes[Int(node)].bound : nil
         return delay(

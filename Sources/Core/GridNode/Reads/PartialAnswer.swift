@@ -13,14 +13,14 @@ struct PartialAnswer {
     private(set) var answer: ReplicaAnswer
     /// The length of the value, if the answer holds only the part.
     private(set) var wholeByteCount: Int?
-    /// The length of what was too large to be copied; the answer is of no use then.
+    /// The length of a value that was too large to copy; if this is set, `answer` is not valid.
     private(set) var withheldByteCount: Int?
 
     init(
         _ part: ValuePart, ofKey key: Span<UInt8>, in slot: KeySlot, at replica: Replica, countsAsRead: Bool,
         at wall: WallTime, isTooLarge: (_ byteCount: Int) -> Bool
     ) {
-        // Looked up before the store: what a handoff brings in between must not be reported as missing.
+        // Read before the store, so that an entry which a handoff delivers in between is not reported as missing.
         answer = .nothing(isSynced: replica.isSynced(slot))
         let (store, fingerprint) = (replica.store, replica.fingerprint(of: key))
         func take(_ metadata: EntryMetadata, _ bytes: Span<UInt8>, of byteCount: Int?, by held: inout Self) {

@@ -8,7 +8,7 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// Reads of users that other owners answer: hedged, counted by their level, and followed by read repair.
+/// Runs the users' reads that other owners answer, with hedging, read levels and read repair.
 ///
 /// Most reads travel in a ``RequestBatch``, and come here only when the nearest owner holds nothing yet, takes long or is out of reach.
 struct ReadCoordinator: ~Copyable {
@@ -21,17 +21,17 @@ struct ReadCoordinator: ~Copyable {
         var level = ReadLevel.one
         /// What the user needs of the value.
         var part = ValuePart.whole
-        /// Nothing older will do.
+        /// The oldest version that the read may return.
         var floor: Version?
         /// A recent write of this node; all owners are asked for it before the read answers with anything older.
         var ownWrite: Version?
-        /// Whether the read is a miss if that write was evicted, because the primary is not asked.
+        /// Whether the primary has failed to answer, so that any owner may; the read is then a miss if `ownWrite` was evicted.
         var isDegraded = false
         /// Whether only the primary is sure to have a recent write of this node.
         var followsOwnWrite = false
-        /// Whether people want to know what one owner holds, deletions included.
+        /// Whether the read inspects the copy of one owner for an operator, and so also reports a deleted entry.
         var isInspection = false
-        /// Whether the owner is to tell when the key changes.
+        /// Whether the owner is to send an invalidation when the key changes.
         var wantsInvalidation = false
         /// Whether the caller would begin it again; see ``RequestPostponement``.
         var mayBePostponed = false
@@ -55,10 +55,10 @@ struct ReadCoordinator: ~Copyable {
     struct Read: Sendable {
         var query: Query
         let slot: KeySlot
-        /// Node indexes refer to it.
+        /// The ownership that the read's node indexes refer to.
         var ownership: Ownership
         let historyCheckRevision: UInt32
-        /// `nil` only while it takes an event.
+        /// `nil` only before the read has started, and while `advance` works on the operation.
         var operation: ReadOperation?
         var requests: [PeerRequest.Key] = []
         /// A write of concern `local` of this node that had not reached every owner when the read began.
@@ -85,11 +85,11 @@ struct ReadCoordinator: ~Copyable {
     private enum Task: Sendable {
         case expire
         case hedge
-        /// The same at no charge to the ``RetryBudget``, because an owner has nothing yet.
+        /// A hedge that is not charged to the ``RetryBudget``, because an owner has yet to receive the slot.
         case hurry
-        /// To ask again who owns the key.
+        /// Asks again the members that have answered that they are not owners.
         case askStrangers
-        /// To look whether the primary is silent.
+        /// Checks whether the primary is silent.
         case supervisePrimary
     }
 
@@ -121,7 +121,7 @@ struct ReadCoordinator: ~Copyable {
         hedging.delay(ofBatchTo: node, count: count, ownership)
     }
 
-    /// A member has answered a ``RequestBatch``.
+    /// Records how long a member took to answer a ``RequestBatch``.
     mutating func noteAnswer(of node: UInt16, in ownership: Ownership, after time: Duration) {
         hedging.noteAnswer(of: node, in: ownership, after: time)
     }
@@ -170,7 +170,8 @@ struct ReadCoordinator: ~Copyable {
         let primary = ownership.table.primary(of: forwarded.slot).map { ownership.addresses[Int($0)] }
         let avoided = primary.flatMap { rpc.isSilent($0, at: now) ? $0 : nil }
         var written = replica.recentWrites.exactVersion(ofKey: forwarded.operation.key, at: replica, now.wall)
-        // A congested link can be silent for a while, too. Reads of what only the primary has must not fail for longer than writes do.
+        // A congested link can be silent too, so the read insists on the primary's write at first. After three times the silence
+        // limit it accepts any owner's answer, because reads must not fail for longer than writes do.
         if let avoided, let start = rpc.links.probeStart(at: avoided),
             start + configuration.silenceLimit * 3 <= now.instant,
             written?.origin == ownership.primaryOrigin(of: forwarded.slot)
@@ -210,7 +211,7 @@ struct ReadCoordinator: ~Copyable {
     ) throws(WireError) {
         let answer = try reader.readReplicaAnswer()
         let isOwner = try reader.readOwnerMark() || replica.isLeaving
-        // Only an old entry comes with marks.
+        // Only an old entry comes with marks of the partition history.
         let marks = try reader.readMarks()
         if reader.remainingByteCount > 0 {
             let byteCount = try reader.readCount(of: "value", maximum: Int(UInt32.max))
@@ -225,7 +226,7 @@ struct ReadCoordinator: ~Copyable {
         if rpc.spansZones, answer == .nothing(isSynced: false) {
             timetable.add((key, .hurry), at: now.instant)
         }
-        // Former owners are asked on purpose.
+        // A former owner is expected to answer that it is not an owner, so only a present one is asked again.
         if !isOwner, ownership.table.owns(node, slot) {
             let isCurrent = ownership === replica.ownership
             if isCurrent { rpc.effects.dissenter = ownership.addresses[Int(node)] }
@@ -235,7 +236,7 @@ struct ReadCoordinator: ~Copyable {
         advance(key, over: &rpc, at: now) { $0.receive(answer, from: node, isOwner: isOwner) }
     }
 
-    /// A node that was asked has postponed the read; returns `false` if it was not allowed to.
+    /// Ends a read that a peer has postponed; returns `false` if the read did not allow that.
     mutating func postpone(_ key: Key, byteCount: Int, over rpc: inout PeerRPC) -> Bool {
         guard reads.read(key, { $0.query.mayBePostponed }) == true, let id = end(key, over: &rpc) else {
             return false
@@ -244,7 +245,7 @@ struct ReadCoordinator: ~Copyable {
         return true
     }
 
-    /// A node that was asked cannot answer.
+    /// Handles a node that was asked and cannot answer.
     mutating func fail(_ node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment) {
         advance(key, over: &rpc, at: now) { $0.fail(node) }
     }
@@ -259,7 +260,7 @@ struct ReadCoordinator: ~Copyable {
             case .expire:
                 guard let read = reads[key], let progress = read.operation?.progress else { continue }
                 let owners = Array(read.ownership.table.owners(of: read.slot))
-                // In the order of the owners, whoever was asked first.
+                // The error lists the silent members in placement order, not in the order in which they were asked.
                 let silent =
                     owners.filter(progress.silent.contains) + progress.silent.filter { !owners.contains($0) }
                 let failure = OperationFailure.timedOut(
@@ -272,7 +273,7 @@ struct ReadCoordinator: ~Copyable {
 
     // MARK: Steps
 
-    /// The read as the owners under its ownership can answer it.
+    /// Makes the state machine of a read, with the members to ask under the read's ownership.
     private func operation(
         for read: inout Read, avoiding avoided: NodeAddress? = nil, hasTime: Bool = true,
         over rpc: borrowing PeerRPC,
@@ -293,7 +294,8 @@ struct ReadCoordinator: ~Copyable {
         read.withheldByteCount = held.withheldByteCount
         read.note(own, wholeByteCount: held.wholeByteCount)
         var owners = ownership.nearestOwners(of: slot)
-        // The timeout of a read that has no time left is to name the member that it has waited for.
+        // Stalled or avoided owners go last, unless the read has no time left: its timeout must name the member
+        // that it waited for.
         for _ in owners.indices.dropFirst() where hasTime {
             let address = ownership.addresses[Int(owners[0])]
             guard address == avoided || rpc.isStalled(address, at: now) else { break }
@@ -314,12 +316,12 @@ struct ReadCoordinator: ~Copyable {
             leftover: localIndex == nil ? own.form : nil)
     }
 
-    /// Feeds one event to the operation of a read and does what follows.
+    /// Applies one event to the operation of a read, and performs the step that results.
     private mutating func advance(
         _ key: Key, over rpc: inout PeerRPC, at now: Moment,
         _ event: (inout ReadOperation) -> ReadOperation.Step
     ) {
-        // It is taken out meanwhile: with a second reference to them its lists would be copied.
+        // The operation is moved out of the table, because a second reference would make its arrays be copied.
         guard var operation = reads.update(key, { $0.operation.take() }) ?? nil else { return }
         let step = event(&operation)
         _ = reads.update(key) { $0.operation = operation }
@@ -369,7 +371,7 @@ struct ReadCoordinator: ~Copyable {
         advance(key, over: &rpc, at: now) { $0.hedge() }
     }
 
-    /// A busy primary is waited for, and a silent one is not.
+    /// Stops waiting for the primary if it is silent, and otherwise probes it and checks again later.
     private mutating func supervisePrimary(of key: Key, over rpc: inout PeerRPC, at now: Moment) {
         guard let read = reads[key], let primary = read.operation?.missingOwner else { return }
         let address = read.ownership.addresses[Int(primary)]
@@ -380,7 +382,7 @@ struct ReadCoordinator: ~Copyable {
         timetable.add((key, .supervisePrimary), at: now.instant + configuration.probeDelay / 2)
     }
 
-    /// Asks those again who did not take themselves for owners; when the slots were placed anew, all present owners instead.
+    /// Asks again the members that denied being owners, or restarts the read if the placement has changed.
     private mutating func askStrangers(of key: Key, over rpc: inout PeerRPC, at now: Moment) {
         guard let read = reads[key], read.operation?.hasStrangers == true else { return }
         if read.ownership === replica.ownership {
@@ -427,7 +429,7 @@ struct ReadCoordinator: ~Copyable {
         switch outcome {
         case .newest(let form, let stale):
             let wholeByteCount = reads.read(key) { $0.wholeByteCount(ifPart: form) } ?? nil
-            // A part repairs nobody; anti-entropy brings the value.
+            // A part of a value cannot repair a copy, so that is left to anti-entropy.
             if !stale.isEmpty, wholeByteCount == nil, let read = reads[key] {
                 rpc.statistics.repairedCopyCount += repair.send(
                     form, to: stale, after: read, at: now, into: &rpc.effects)
@@ -496,7 +498,7 @@ struct ReadCoordinator: ~Copyable {
         return read.query.id
     }
 
-    /// For people who want to know where copies differ, a deleted or expired entry is told, too.
+    /// Makes the answer to an inspection, which also reports a deleted or expired entry.
     private func inspectionAnswer(from form: StoredForm, ofKey key: Span<UInt8>, at wall: WallTime)
         -> CacheAnswer
     {

@@ -3,9 +3,9 @@ import GridPlacement
 import GridReplication
 import GridStore
 
-/// Gives the newest version that a read has found, with its own stamp, to the owners that were found without it.
+/// Sends the newest entry that a read has found, with its original version, to the owners that answered without it.
 struct ReadRepair: Sendable {
-    /// A repair counts once more against the budget for every so many bytes.
+    /// A repair counts once more against the budget for each multiple of this size.
     private static let bytesPerRepair = 16 << 10
 
     private let replica: Replica
@@ -21,7 +21,8 @@ struct ReadRepair: Sendable {
         _ form: StoredForm, to stale: [UInt16], after read: ReadCoordinator.Read, at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> UInt64 {
-        // This node may have given the entry up since it looked at it.
+        // If the partition history has changed during the read, this node may have discarded an old entry, and
+        // must not spread it.
         guard
             replica.historyCheck.isCurrent(read.historyCheckRevision)
                 || !replica.historyCheck.isOld(form.metadata.version, at: now.wall)
@@ -34,7 +35,8 @@ struct ReadRepair: Sendable {
         if isLocal {
             _ = replica.merge(key: key.span, metadata: form.metadata, stored: form.bytes.span, at: now.wall)
         }
-        // An outbox would take a deletion that this node has forgotten for an evicted change.
+        // If this node may have forgotten the tombstone, the outbox must carry it, or it would report the
+        // missing entry as evicted.
         let isHeld =
             isLocal
             && (form.metadata.isLive(at: now.wall)

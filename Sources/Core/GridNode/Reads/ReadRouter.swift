@@ -12,23 +12,25 @@ import GridWire
 struct ReadRouter {
     enum Route {
         case answered(CacheAnswer)
-        /// The primary is asked when no other owner is sure to have what this node's users have written; a nearer one is tried first.
+        /// Another member has to answer: the primary if no other owner is sure to have this node's writes, but
+        /// first any ``NearRoute``.
         ///
-        /// The answer is kept under the ticket, if there is one; with `copies` this node needs leases from the primary and that owner.
+        /// The answer goes into the near cache under the ticket, if there is one. With `copies`, this node needs leases from the
+        /// primary and from the near owner.
         case remote(ReadSource, NearRoute?, NearCache.Ticket, copies: Bool)
     }
 
     let replica: Replica
     let postponement: RequestPostponement
 
-    /// Says how a read of a user is answered; nothing older than `floor` will do.
+    /// Says how a user's read is answered; it must not return a version older than `floor`.
     func route(
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, level: ReadLevel, part: ValuePart, floor: Version?,
         under ownership: Ownership, at now: Moment
     ) throws(OperationFailure) -> Route {
         if !Replica.isValid(keyByteCount: key.count) { try replica.check(key: [UInt8](copying: key)) }
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
-        // Whoever wants more than one answer, or a certain version, wants no near copy either.
+        // A read that needs several answers or a minimum version bypasses the near cache.
         let slot = fingerprint.slot
         let isPlain = if case .one = level { floor == nil } else { false }
         let copies = isPlain && replica.nearCache.isEnabled && !ownership.owns(slot)
@@ -44,7 +46,8 @@ struct ReadRouter {
         guard isPlain else { return .remote(.owners(level), nil, 0, copies: false) }
         guard !replica.readsFromPrimary else { return .remote(.primary, nil, 0, copies: copies) }
         var (ticket, source) = (NearCache.Ticket(0), UInt16?.none)
-        // Reserved before the recent writes are looked at: a write is noted there before it removes the reservation.
+        // The near cache is reserved before `recentWrites` is read, because a write is recorded there before it
+        // cancels the reservation.
         if copies, part.isWhole, let primary = ownership.table.primary(of: slot) {
             let neighbor = ownership.neighbor(in: slot)
             ticket = replica.nearCache.reserve(
@@ -58,7 +61,7 @@ struct ReadRouter {
             return .remote(readSource, nil, ticket, copies: copies)
         }
         let route = NearRoute.of(readIn: slot, requirement, preferring: source, under: ownership)
-        // Only the owner that will tell of a change may fill the reservation.
+        // Only the owner that will send the invalidation may fill the reservation.
         if source != route?.owner ?? ownership.table.primary(of: slot) { ticket = 0 }
         return .remote(readSource, route, ticket, copies: copies)
     }
@@ -68,7 +71,7 @@ struct ReadRouter {
         throws(WireError)
     {
         let key = try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
-        // Who keeps a copy is noted before the store is looked at, so that no change is missed.
+        // The holder of a near copy is recorded before the store is read, so that it misses no change.
         if reader.remainingByteCount > 0, try reader.readUInt8() == 1,
             let holder = rpc.outbox(behind: message.link, in: replica.ownership)
         {
@@ -78,10 +81,10 @@ struct ReadRouter {
         let mayBePostponed = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
         let isLate = postponement.isLate(message, at: now.wall)
         let slot = KeySlot(of: key)
-        // Looked up before the store: who ceases to be an owner in between may miss the newest write.
+        // Read before the store: a node that ceases to be an owner in between may miss the newest write.
         let isOwner = replica.countsAsOwner(of: slot)
         let marks = replica.historyCheck.marks
-        // The answer is stamped after that: whoever writes because of what it holds must not do so with an earlier stamp.
+        // The answer is stamped after this read, so that a write which the answer causes gets a later stamp than the entry.
         let held = PartialAnswer(part, ofKey: key, in: slot, at: replica, countsAsRead: true, at: now.wall) {
             mayBePostponed && $0 > 0
                 && (isLate || RequestPostponement.isTooLarge(byteCount: $0, on: message.link, of: rpc.links))

@@ -6,9 +6,9 @@ private import Synchronization
 
 /// What this node's users have changed lately at another member; all threads share it.
 ///
-/// Until every owner has such a change, only the primary is sure to show it. Within one zone it is enough to remember the slot, because
-/// the primary is as near as any owner. Slots share places, so some count as changed that are not. With several zones the key and its
-/// version are remembered, so that an owner which has that version can answer.
+/// Until every owner has such a change, only the primary is sure to show it. Within one zone it is enough to remember the slot,
+/// because the primary is as near as any owner. Slots are hashed into 1,024 buckets, so some count as changed although they are
+/// not. With several zones the key and its version are remembered, so that any owner which has that version can answer.
 final class RecentWrites: Sendable {
     /// What a read must see.
     enum Requirement: Hashable {
@@ -21,7 +21,7 @@ final class RecentWrites: Sendable {
     /// How long replication takes at most while members reach each other.
     private static let lifetime = Duration.seconds(10)
 
-    /// Each place has the millisecond until which its slots count.
+    /// For each bucket of slots, the wall-clock millisecond until which their reads go to the primary.
     private let places = InlineArray<1_024, Atomic<UInt64>> { _ in Atomic(0) }
     private let keys: WrittenKeys
     private let byKey = Atomic(false)
@@ -38,7 +38,9 @@ final class RecentWrites: Sendable {
     /// Whether writes are to be noted by key.
     var isByKey: Bool { @inline(__always) get { byKey.load(ordering: .acquiring) } }
 
-    /// What this node has written in the slots that it has `lost`, the new owners may not have yet; with zones its store tells what that is.
+    /// Follows a placement change; the new owners of the `lost` slots may not have this node's writes yet.
+    ///
+    /// Without zones, reads of those slots go to the primary. With zones, the version in this node's store serves as their floor.
     func ownershipChanged(to ownership: Ownership, losing lost: [KeySlot], at wall: WallTime) {
         for slot in lost where !ownership.proximity.spansZones { note(slot, at: wall) }
         if isByKey, !ownership.proximity.spansZones {
@@ -70,7 +72,9 @@ final class RecentWrites: Sendable {
         return version > bound(at: wall) && !version.standsForLoss ? version : nil
     }
 
-    /// What this node holds of a slot that it has lost, or may have evicted from it; it keeps that until the owners have it.
+    /// The floor for a key in a slot that this node has lost: its version in the store, or else the slot's eviction stamp.
+    ///
+    /// The node keeps the entries of such a slot until the new owners have them.
     @inline(never)
     private func leftover(ofKey key: Span<UInt8>, in slot: KeySlot, at replica: Replica) -> Version {
         guard replica.slots.isDraining(slot) else { return .least }
@@ -100,13 +104,16 @@ final class RecentWrites: Sendable {
         WallTime(milliseconds: places[Int(slot.index) % places.count].load(ordering: .sequentiallyConsistent))
     }
 
-    /// Every owner has the versions up to this one.
+    /// The newest version that is old enough for every owner to have it.
     private func bound(at wall: WallTime) -> Version {
         Version(
             timestamp: HybridTimestamp(wall: wall - Self.lifetime, counter: 0), origin: Version.least.origin)
     }
 
-    /// A write of a user has ended, and may have been applied; unless it `isCovered` by the store or by key, only the primary is sure to show it.
+    /// Records a user's write that has ended, and may have been applied.
+    ///
+    /// Reads of the slot go to the primary from now on, unless the write `isCovered`: held in this node's
+    /// store, or recorded by key.
     func noteWrite(in slot: KeySlot, isCovered: Bool, mayRemove: Bool, at wall: WallTime) {
         if !isCovered { note(slot, at: wall) }
         if mayRemove { removals.wrappingAdd(1, ordering: .releasing) }
@@ -115,12 +122,12 @@ final class RecentWrites: Sendable {
     /// How many changes of users may have removed a key, at whichever member.
     var removalCount: UInt64 { removals.load(ordering: .acquiring) }
 
-    /// Until when an order of a user may be under way that was overdue while this node took no more requests.
+    /// Until when a user's request may be under way that was overdue when this node had stopped taking requests.
     var overdueUntil: Instant { Instant(nanoseconds: overdueEnd.load(ordering: .relaxed)) }
 
     func noteOverdue(until end: Instant) { overdueEnd.max(end.nanoseconds, ordering: .relaxed) }
 
-    /// A write of concern `local` was stamped here, and goes to the primary through an outbox.
+    /// Records a write that the primary has not stamped, such as one of concern `local`, and that reaches it through an outbox.
     func noteUnordered(at wall: WallTime) {
         unorderedEnd.store((wall + Self.lifetime).milliseconds, ordering: .relaxed)
     }

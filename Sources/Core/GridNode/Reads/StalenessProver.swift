@@ -8,7 +8,7 @@ import GridWire
 
 /// How an owner finds out whether it has every write of its slots: it asks the other members for their watermarks.
 ///
-/// It asks only while a read waits for it. Whoever cannot say yet that everything has arrived is asked again soon.
+/// It asks only while a read waits for a proof. A member whose watermark is not recent enough is asked again soon.
 struct StalenessProver: Sendable {
     /// Who waits for a proof.
     enum Origin: Sendable {
@@ -23,7 +23,7 @@ struct StalenessProver: Sendable {
         let slot: KeySlot
         let stamp: HybridTimestamp
         let origin: Origin
-        /// Until when the members may put it off.
+        /// When the read stops waiting for watermarks.
         let patienceEndsAt: Instant
     }
 
@@ -45,7 +45,7 @@ struct StalenessProver: Sendable {
     /// For how long a read waits for the members.
     var patience: Duration { configuration.readTimeout / 4 }
 
-    /// Answers a read once this node has every write up to `stamp`, or says who keeps it from knowing.
+    /// Answers a read once this node has every write up to `stamp`, or names the members that prevent the proof.
     mutating func prove(
         _ key: [UInt8], upTo stamp: HybridTimestamp, for origin: Origin, over rpc: inout PeerRPC,
         at now: Moment
@@ -54,7 +54,7 @@ struct StalenessProver: Sendable {
         guard !replica.isComplete(slot, upTo: stamp) else {
             return [(origin, .complete(replica.answer(forKey: key.span, in: slot, readAt: now.wall)))]
         }
-        // Nobody can tell what a member does that was given up, so there is no use in asking the others.
+        // A member that is considered dead may still accept writes, and the others' watermarks say nothing about those.
         let absentees = replica.completeness.absentees
         guard absentees.isEmpty, replica.owns(slot), readers.count < configuration.maximumOperationCount
         else {
@@ -66,13 +66,13 @@ struct StalenessProver: Sendable {
         return gather(over: &rpc, at: now)
     }
 
-    /// A member has answered; `watermark` is `nil` when it cannot.
+    /// Takes a member's watermark, which is `nil` when the member cannot answer.
     mutating func receive(_ watermark: Watermark?, to request: PeerRequest.Key, at now: Moment) -> [Proof] {
         guard let index = requests.firstIndex(where: { $0.key == request }) else { return [] }
         let member = requests.remove(at: index).member
         guard let watermark else { return [] }
         watermarks.receive(watermark, from: member)
-        // Whoever could not say enough is asked again a little later, not at once.
+        // If the watermark is too old, the member is asked again at the next deadline, not at once.
         return takeProofs(at: now)
     }
 
@@ -82,7 +82,7 @@ struct StalenessProver: Sendable {
         return gather(over: &rpc, at: now)
     }
 
-    /// Asks those members for their watermarks without whom the reads that wait cannot be answered.
+    /// Asks for the watermarks that the waiting reads still need.
     private mutating func gather(over rpc: inout PeerRPC, at now: Moment) -> [Proof] {
         let ownership = replica.ownership
         if watermarks.ownership !== ownership {
@@ -113,16 +113,16 @@ struct StalenessProver: Sendable {
         requests.removeAll()
     }
 
-    /// Ends the reads of which this node has every write, and those that have waited long enough.
+    /// Ends the reads for which this node has every write, and those that have waited long enough.
     private mutating func takeProofs(at now: Moment) -> [Proof] {
         let (replica, watermarks, ownership) = (replica, watermarks, watermarks.ownership)
         let clock = replica.clock.stamp(at: now.wall)
-        // A placement may have left somebody out since the question was asked.
+        // A member may have been declared dead, or a new placement may have become due, since the watermarks were requested.
         if !replica.isPlacementDue, replica.completeness.absentees.isEmpty,
             let stamp = watermarks.completeUpTo
         {
             replica.completeness.prove(ownership.localSlots, upTo: min(stamp, clock))
-            // It may have been replaced meanwhile.
+            // Another thread may have replaced the ownership meanwhile.
             replica.completeness.keep(replica.ownership.localSlots)
         }
         var proofs: [Proof] = []

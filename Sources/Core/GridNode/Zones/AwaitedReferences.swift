@@ -8,7 +8,9 @@ import GridVersioning
 
 /// The batches whose acknowledgement waits, because they name changes that the gateway of this node's zone is yet to pass on.
 ///
-/// The sender thus still hears from every owner that it has a change. What does not come in time is refused, and is then sent directly.
+/// The sender thus still hears from every owner that it has a change. If a change does not come in time, this node refuses it,
+/// and the sender sends it directly and bypasses the gateway for a while. So a single value that takes longer than `patience` to
+/// reach the gateway crosses between the zones twice.
 struct AwaitedReferences: Sendable {
     /// A change of which only key and version have come.
     struct Reference: Sendable {
@@ -24,14 +26,15 @@ struct AwaitedReferences: Sendable {
         let receivedAt: Instant
     }
 
-    /// How long a batch waits while nothing comes for its sender: half of the shortest time after which that takes it for lost.
+    /// How long a batch waits while no awaited change of its sender arrives: half of the sender's shortest
+    /// retransmission timeout.
     private static let patience = Duration.milliseconds(500)
-    /// How long it waits behind a backlog of the gateway.
+    /// How long a batch waits at most while the gateway works through a backlog.
     private static let maximumWait = Duration.seconds(4)
     private static let pauses = Duration.milliseconds(2)...Duration.milliseconds(16)
 
     private var timetable = Timetable<Batch>()
-    /// When an awaited change has last come, for the connections on which that was lately.
+    /// When an awaited change last arrived, for each connection on which one has arrived recently.
     private var progress: [(link: LinkID, at: Instant)] = []
 
     var nextDeadline: Instant { timetable.next }

@@ -6,14 +6,14 @@ import GridVersioning
 
 /// A request that the nearest owner answers from its own copy, in a cluster with zones.
 ///
-/// That is so for reads of level `one`, and for the writes of concern `local` that depend on no value.
+/// This applies to reads of level `one`, and to the writes of concern `local` that do not depend on the current value.
 struct NearRoute: Hashable, Sendable {
     /// Whether an owner can answer such a request.
     enum Readiness {
         case ready
-        /// It has yet to get the write of the entry node.
+        /// The owner has yet to receive the entry node's write.
         case behind
-        /// It is no owner, has yet to receive the slot, or may have evicted that write.
+        /// The member is not an owner, has yet to receive the slot, or may have evicted that write.
         case unable
     }
 
@@ -21,7 +21,7 @@ struct NearRoute: Hashable, Sendable {
     /// The version that the owner must hold, at least; `nil` for a plain read that any owner may answer.
     let floor: Version?
 
-    /// The route of a plain read, to the `source` of its near copy if it makes one; `nil` if the primary is to answer as it does without zones.
+    /// The route of a plain read, which goes to `source` if it fills a near copy; `nil` if it is routed as without zones.
     @inline(never)
     static func of(
         readIn slot: KeySlot, _ requirement: RecentWrites.Requirement, preferring source: UInt16?,
@@ -37,7 +37,7 @@ struct NearRoute: Hashable, Sendable {
         }
     }
 
-    /// The route of an update; `nil` if the primary is to decide it.
+    /// The route of an update; `nil` if the primary must execute it.
     @inline(never)
     static func of(
         _ rule: UpdateRule, _ concern: WriteConcern, key: Span<UInt8>, _ fingerprint: KeyFingerprint,
@@ -49,7 +49,7 @@ struct NearRoute: Hashable, Sendable {
         else { return nil }
         let isLocal = owner == ownership.localIndex
         switch replica.recentWrites.requirement(ofKey: key, fingerprint, at: replica, wall) {
-        // This node has tried its own copy.
+        // The read goes to the primary if this node has already tried its own copy, or if only the primary has its write.
         case _ where rule.isRead && isLocal, .primary where rule.isRead: return nil
         case .atLeast(let version) where rule.isRead || !(isLocal || rule.isBlind || version.standsForLoss):
             return NearRoute(owner: owner, floor: version)
@@ -57,14 +57,14 @@ struct NearRoute: Hashable, Sendable {
         }
     }
 
-    /// The one rule for the owner; `update` is `nil` for a plain read.
+    /// Whether this node, as the near owner, can serve a request with this `floor`; `update` is `nil` for a plain read.
     ///
     /// An entry that is evicted afterwards causes a miss, as it does for any read.
     static func readiness(
         of replica: Replica, for update: UpdateRule?, ofKey key: Span<UInt8>, in slot: KeySlot,
         atLeast floor: Version
     ) -> Readiness {
-        // Looked up before the store, as for any read.
+        // Read before the store, so that an entry which a handoff delivers in between is not reported as missing.
         let isSynced = replica.isSynced(slot)
         let held = replica.store.metadata(forKey: key, in: slot)?.version
         let isInformed = isSynced || update?.isBlind == true || held != nil && update?.isRead != true

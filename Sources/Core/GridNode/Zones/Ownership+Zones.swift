@@ -16,7 +16,7 @@ extension Ownership {
 
     /// The owner that takes a request with a ``NearRoute/floor``: this node, a nearer owner, or the primary.
     ///
-    /// A primary that decides so polls no other zone, as it would have to after a join or an eviction.
+    /// A primary that executes such a request runs no replica query, which after a join or an eviction would cross zones.
     func nearestOwner(of slot: KeySlot) -> UInt16? {
         guard proximity.spansZones, ordering === table else { return nil }
         let owner = owns(slot) ? localIndex : nearerOwner(of: slot) ?? table.primary(of: slot)
@@ -32,7 +32,7 @@ extension Ownership {
     func nearestOwners(of slot: KeySlot) -> [UInt16] {
         var owners = otherOwners(of: slot)
         guard proximity.spansZones else { return owners }
-        // Not `sort`: round trips can change meanwhile.
+        // An insertion sort, because `sort` needs a consistent order, and another thread can change the round trips meanwhile.
         for end in owners.indices {
             for index in (0..<end).reversed() where proximity.isNearer(owners[index + 1], than: owners[index])
             {

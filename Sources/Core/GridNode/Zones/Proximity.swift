@@ -9,7 +9,7 @@ package struct ZoneReport: Hashable, Sendable {
     /// Whether this node is in it.
     package var isLocal: Bool
     package var memberCount: Int
-    /// The shortest to one of its members; `nil` until one is measured.
+    /// The shortest round trip to one of its members; `nil` until one is measured.
     package var roundTrip: Duration?
     /// The bytes of data messages after compression, without gossip and the transport's overhead.
     package var sentByteCount: UInt64 = 0
@@ -69,7 +69,7 @@ package final class Proximity: Sendable {
     private final class Distance: Sendable {
         let home: Zone
         let nanoseconds = Atomic<Int64>(0)
-        /// Until then the round trip is that of another member of its zone.
+        /// Until this is set, the round trip is copied from another member of the same zone.
         let isMeasured = Atomic(false)
 
         init(_ zone: Zone) { home = zone }
@@ -157,7 +157,7 @@ package final class Proximity: Sendable {
             || first.nanoseconds.load(ordering: .relaxed) < second.nanoseconds.load(ordering: .relaxed)
     }
 
-    /// Called by the control plane alone.
+    /// Records a measured round trip; only the control plane calls this.
     ///
     /// - Complexity: O(members) for the first measurement of a member, if there are zones.
     func note(roundTrip: Duration, to member: UInt16) {

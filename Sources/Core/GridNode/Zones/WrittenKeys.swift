@@ -25,7 +25,8 @@ final class WrittenKeys: Sendable {
             return start..<start + WrittenKeys.bucketSize
         }
 
-        /// Returns `false`, having done nothing, if that would displace a version later than `bound` and it `mayGrow`.
+        /// Adds a record, unless the segment `mayGrow` and a version later than `bound` would be displaced;
+        /// returns whether it did.
         mutating func add(_ record: Record, keepingAfter bound: Version, mayGrow: Bool) -> Bool {
             guard !records.isEmpty else { return false }
             let bucket = bucket(of: record.tag)
@@ -71,7 +72,7 @@ final class WrittenKeys: Sendable {
         maximumRecordCount.store(byteCount / MemoryLayout<Record>.stride / segments.count, ordering: .relaxed)
     }
 
-    /// Versions up to `bound` need not be kept any longer.
+    /// Records a version for a key; versions up to `bound` are obsolete, and may be displaced.
     func note(_ version: Version, for hash: UInt64, keepingAfter bound: Version) {
         guard version > bound else { return }
         let record = Record(version: version, tag: UInt32(truncatingIfNeeded: hash))
@@ -85,13 +86,13 @@ final class WrittenKeys: Sendable {
         }
     }
 
-    /// The latest version that may have been written; it can be one that need not be kept any longer.
+    /// The latest version that may have been written to the key, which can be an obsolete one.
     func version(for hash: UInt64) -> Version {
         let tag = UInt32(truncatingIfNeeded: hash)
         return segments[segment(of: hash)].withLock { segment in
             guard !segment.records.isEmpty else { return .least }
             let bucket = segment.bucket(of: tag)
-            // The key may have been displaced with a later version than the one that it has come back with.
+            // The key may have been displaced, and then been recorded again with an earlier version.
             let displaced = segment.records[bucket.lowerBound].version
             let own = segment.records[bucket.dropFirst()].first { $0.tag == tag }?.version ?? .least
             return own >= displaced ? own : displaced.lost
