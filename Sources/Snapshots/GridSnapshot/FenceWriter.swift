@@ -6,7 +6,7 @@ import GridSnapshotFormat
 private import GridStore
 private import GridVersioning
 
-/// Lets the first member write the cluster's flushes and tag invalidations to the ``FenceRecords`` as they come.
+/// On the first member, writes the cluster's flushes and tag invalidations to the ``FenceRecords`` as they happen.
 struct FenceWriter {
     /// The pause after a record; with the tick, a fence waits for a second at most before its write begins.
     private static let pause = Duration.milliseconds(750)
@@ -58,7 +58,7 @@ struct FenceWriter {
             record.tagFences.removeAll { $0.stamp.wall <= since }
             guard !record.tagFences.isEmpty || record.flushFences.latest.wall > since else { return previous }
             let name = try records.write(record, inSeries: series)
-            // What stays is removed after a later save.
+            // If the removal fails, retention removes the record after a later save.
             if let previous, previous.series == series, previous.name != name {
                 try? records.shelf.store.remove(previous.name)
             }

@@ -5,7 +5,7 @@ private import GridLink
 private import GridNode
 import GridSnapshotFormat
 
-/// Keeps a member's entry in the ``MemberDirectory``, finds seeds there, and outdates clean snapshots while the member serves.
+/// Keeps a member's entry in the ``MemberDirectory``, finds seeds there, and removes clean markers while the member serves.
 final class Presence: Sendable {
     private struct State {
         var hasJoined = false
@@ -84,7 +84,7 @@ final class Presence: Sendable {
         }
     }
 
-    /// Whether members of the cluster that this one does not know have registered lately; they may be saving.
+    /// Whether members of the cluster that this one does not know have registered recently; they may be saving.
     func seesStrangers() throws(SnapshotError) -> Bool { try !strangers().isEmpty }
 
     private func keepInTouch() async {
@@ -96,7 +96,7 @@ final class Presence: Sendable {
                 continue
             }
             join(seeds: await discover())
-            // Members that started while the store was failing have founded clusters of their own.
+            // Retry sooner while the store fails: members that start meanwhile form separate clusters, which should merge soon.
             pause = min(
                 pause * 2,
                 isUsable
@@ -111,7 +111,7 @@ final class Presence: Sendable {
         guard let directory, !board.configuration.isGuest else { return }
         let end = host.now.instant + board.configuration.shutdownTimeout * 2
         var isTold = false
-        // A failure of the store is reported by what follows.
+        // A failure of the store ends the wait; `discover()` reports it afterwards.
         while isRunning, host.now.instant < end,
             let others = try? await host.attempt({ [host] () throws(SnapshotError) in
                 try directory.members(besides: [host.identity.address], at: host.now.wall)
@@ -126,7 +126,7 @@ final class Presence: Sendable {
         }
     }
 
-    /// Returns whether this has started the node.
+    /// Passes the seeds to the host; returns whether this call has started the node.
     @discardableResult
     private func join(seeds: [NodeAddress]?) -> Bool {
         let isFirst = !state.withLock { exchange(&$0.hasJoined, with: true) }
@@ -134,7 +134,7 @@ final class Presence: Sendable {
         return isFirst
     }
 
-    /// `nil` when the store cannot be used.
+    /// Renews this member's entry, and returns the addresses of unknown members; `nil` when the store cannot be used.
     private func discover() async -> [NodeAddress]? {
         guard let directory, let shelf = board.shelf else { return nil }
         let needsCheck = state.withLock { !$0.hasJoined } || !isUsable
@@ -142,12 +142,13 @@ final class Presence: Sendable {
             let (seeds, outcome) = try await board.insist { [self] () throws(SnapshotError) in
                 if needsCheck { board.note(latest: try shelf.latest { $0 == board.cluster }?.id) }
                 let isServing = { self.board.current.phase == .serving }
-                // Of two members that start together, at least one finds the other.
+                // Register before listing, so that of two members that start together at least one finds the other.
                 let registration = Result { () throws(SnapshotError) in
                     guard !board.configuration.isGuest, isRunning else { return }
                     try directory.register(host.identity, isEnding: false, at: host.now.wall)
                 }
-                // A member that was cut off may have taken its own end for that of the cluster.
+                // A member that shut down while it was cut off may have saved a clean snapshot, although the cluster still
+                // serves.
                 let mark = Result { () throws(SnapshotError) in
                     if isServing() { try shelf.markAsOutdated(ofCluster: board.cluster, if: isServing) }
                 }

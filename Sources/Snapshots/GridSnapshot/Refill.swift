@@ -5,12 +5,13 @@ import GridSnapshotFormat
 private import GridStore
 private import GridVersioning
 
-/// Reads the base again when more members have come, which is how members that start one after the other get all of a snapshot.
+/// Reads the base again when more members have joined, so that members that start one at a time get all of a snapshot.
 ///
-/// The cluster serves meanwhile, so only keys that nobody has changed are read. A primary knows of all changes once it has the
-/// records of the others. The other owners follow, with new records: from then on they get every change by replication.
+/// The cluster serves meanwhile, so the members read only unchanged keys, in two rounds. First the primaries read: the
+/// ``ChangeRecords`` have the earlier changes, and a primary executes the later ones itself. Then the members exchange new
+/// records, and the other owners read; any later change reaches them by replication.
 struct Refill {
-    /// How long the members must be the same before fewer of them than the base had are refilled.
+    /// How long the membership must be stable before a refill with fewer members than saved the base.
     private static let steadyTime = Duration.seconds(20)
     /// How long a member may be silent during a refill.
     private static let patience = Duration.seconds(30)
@@ -73,11 +74,11 @@ struct Refill {
             try shelf.snapshot(of: shelf.manifest(base.id), skip: board.skip)
         }
         _ = await host.work {
-            // The owners have these entries by now, and the cleanup after a handoff would free their memory too late.
+            // The new owners have these entries by now, and slot cleanup would free their memory too late.
             store.removeAll(
                 in: SlotSet.all.subtracting(syncStatus.ownedSlots),
                 stampedBefore: snapshot.manifest.endTime + .milliseconds(1))
-            // An evicted entry of the snapshot has replaced nothing, so it is no reason to refuse a later handoff.
+            // Evicting a restored entry has lost no change, so that eviction must not make this member refuse a later handoff.
             for slot in SlotSet.all.sorted where store.evictedStamp(in: slot) <= snapshot.manifest.end.packed
             {
                 store.forgetEvictions(in: slot)

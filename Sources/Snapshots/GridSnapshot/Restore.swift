@@ -39,7 +39,7 @@ final class Restore: Sendable {
         self.board = board
     }
 
-    /// The snapshot, if it is this cluster's and all that was wanted of it could be read.
+    /// The snapshot's ID, if it belongs to this cluster and every requested part could be read.
     var parent: SnapshotID? {
         let isOwn =
             snapshot.manifest.clusterName == board.cluster
@@ -52,7 +52,7 @@ final class Restore: Sendable {
         state.withLock { $0.hasRefused } || host.replica.store.statistics.evictionCount > 0
     }
 
-    /// Returns the slots that need not be read again: those that the member has owned throughout, or all if the store fails.
+    /// Reads `slots`, and returns those that need not be read again: the ones owned throughout, or all if the store fails.
     func read(_ slots: SlotSet) async -> SlotSet {
         let (wanted, replica) = (SharedSlots(slots), host.replica)
         do {
@@ -64,7 +64,7 @@ final class Restore: Sendable {
                         stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: false, at: wall)
                     return outcome == .applied || outcome == .alreadyHeld
                 } catch {
-                    // What exceeds a limit of this member is a miss.
+                    // The restore skips an entry that exceeds a limit of this member.
                     if error == .outOfMemory { state.withLock { $0.hasRefused = true } }
                     return false
                 }
@@ -90,7 +90,7 @@ final class Restore: Sendable {
         }
     }
 
-    /// Tells what was restored, if anything was read.
+    /// Reports what was restored, if anything was read.
     func finish() {
         let current = state.withLock { $0 }
         guard let beganAt = current.beganAt else { return }
@@ -102,7 +102,7 @@ final class Restore: Sendable {
                     duration: host.now.instant.elapsed(since: beganAt))))
     }
 
-    /// Inherited entries, and all those of a refill, are only for keys that the store does not hold.
+    /// Reads every layer; an inherited entry, or any entry of a refill, is stored only if the store lacks its key.
     private func read(
         _ slots: SlotSet, isRefill: Bool, stillWanted: @escaping @Sendable () -> SlotSet,
         merge: @escaping Merge
@@ -176,13 +176,13 @@ final class Restore: Sendable {
     }
 }
 
-/// Slots of which several tasks take some away.
+/// A set of slots that concurrent tasks narrow down.
 private final class SharedSlots: Sendable {
     private let slots: Locked<SlotSet>
 
     init(_ slots: SlotSet) { self.slots = Locked(slots) }
 
-    /// Returns those that are left.
+    /// Intersects the set with `kept`, and returns the result.
     func keep(_ kept: SlotSet) -> SlotSet {
         slots.withLock { slots in
             slots = slots.intersection(kept)

@@ -5,7 +5,7 @@ import GridReplication
 import GridSnapshotFormat
 private import GridVersioning
 
-/// Has every host write its share of a snapshot, and then writes the manifest.
+/// Asks every member that owns slots to write its share of a snapshot, and then writes the manifest.
 struct SaveCoordinator: Sendable {
     /// How long a save waits for a member that does not answer.
     private static let patience = Duration.seconds(20)
@@ -14,14 +14,14 @@ struct SaveCoordinator: Sendable {
 
     private let shelf: SnapshotShelf
     private let board: SnapshotBoard
-    /// The hosts and their standing before the save.
+    /// The members' reports before the save.
     private let round: SnapshotBoard.Round
-    /// A save at a shutdown has one.
+    /// Set only for a save at a shutdown, which is a final snapshot or a base.
     private let deadline: Instant?
 
     private var host: any SnapshotHost { board.host }
     private var hosts: [NodeID] { round.syncStatus.hosts }
-    /// Of a save that is not final.
+    /// Whether the save is a base; meaningless for a final save.
     private var isBase: Bool { deadline != nil }
 
     init(
@@ -34,7 +34,7 @@ struct SaveCoordinator: Sendable {
         self.deadline = deadline
     }
 
-    /// Saves while the cluster serves, a base if there is a deadline; `nil` when a later save has taken its place.
+    /// Saves while the cluster serves, as a base if there is a deadline; `nil` when a later save has superseded this one.
     func save() async throws(SnapshotError) -> SnapshotEvent.Summary? {
         let (shelf, cluster) = (shelf, board.cluster)
         board.note(
@@ -42,14 +42,14 @@ struct SaveCoordinator: Sendable {
                 try shelf.latest { $0 == cluster }?.id
             })
         let id = round.answered.map(\.proposal).reduce(board.nextID, max)
-        // A final save may have begun meanwhile; with a later ID, this one would take its parts for leftovers.
+        // A final save may have begun meanwhile. With its later ID, this save would remove that one's parts as leftovers.
         guard board.current.phase.mayWriteShare else { throw .stopped }
         do {
             let request = SnapshotRequest.write(id, placement: round.syncStatus.fingerprint, isBase: isBase)
             guard let writtenByteCount = try await awaitShares(id, asking: request) else { return nil }
             return try await complete(id, isFinal: false, writtenByteCount: writtenByteCount)
         } catch {
-            // What failed attempts leave behind would keep a full disk full.
+            // Remove the leftovers of failed saves, which would otherwise keep a full disk full.
             _ = try? await host.attempt { [base = round.base?.id] () throws(SnapshotError) in
                 try Retention(of: cluster, on: shelf).sweep(upTo: id, sparing: base)
             }
@@ -71,7 +71,7 @@ struct SaveCoordinator: Sendable {
         let mayLack = round.answered.contains {
             $0.standing?.mayLack == true || $0.standing?.base?.needsRefill == true
         }
-        // Each is repeated by itself: a busy store seldom answers the reads for all members in a row.
+        // Each read is retried separately, because a busy store seldom answers the reads for all members in a row.
         var (shares, ancestors) = ([SnapshotManifest](), [Snapshot]())
         for (position, member) in hosts.enumerated() {
             shares.append(
@@ -89,7 +89,7 @@ struct SaveCoordinator: Sendable {
         let manifest = try await attempt { [self, shares, ancestors] () throws(SnapshotError) in
             var snapshot = Snapshot(manifest: SnapshotManifest(id: id, clusterName: board.cluster))
             (snapshot.manifest.isFinal, snapshot.manifest.memberCount) = (isFinal, hosts.count)
-            // They are read last, so that they cover what was flushed or invalidated during the save.
+            // The fences are read last, so that they cover the flushes and invalidations during the save.
             snapshot.manifest.takeFences(of: host.replica)
             snapshot.manifest.end = shares.map(\.end).reduce(host.replica.clock.stamp(at: host.now.wall), max)
             snapshot.manifest.groups = shares.flatMap(\.groups)
@@ -101,7 +101,7 @@ struct SaveCoordinator: Sendable {
         let summary = SnapshotEvent.Summary(of: manifest, at: host.now.wall)
         host.report(.saved(summary, writtenByteCount: writtenByteCount, isFinal: isFinal))
         if !isFinal { _ = await board.poll(.note(id, keepsBase: inherited != nil)) }
-        // A member may have left since the note, and written its changes for a new base.
+        // A member may have left since the poll above, and written its change record for the new base; that record must stay.
         await removeReplaced(by: id, sparing: isFinal ? nil : isBase ? id : inherited?.base.id)
         return summary
     }
@@ -128,7 +128,7 @@ struct SaveCoordinator: Sendable {
     private func removeReplaced(by id: SnapshotID, sparing base: SnapshotID?) async {
         do {
             let held = try await host.attempt { [shelf, board] () throws(SnapshotError) in
-                // Where removals are denied, there are too many manifests to read in vain.
+                // Try one removal first. If the store denies removals, manifests pile up, and reading them all would be wasted.
                 try shelf.store.remove(SnapshotShelf.shareName(id, of: 0))
                 var retention = try Retention(of: board.cluster, on: shelf)
                 try retention.apply(after: id, board.configuration, sparing: base)
@@ -148,7 +148,7 @@ struct SaveCoordinator: Sendable {
         try await board.insist(until: deadline, body)
     }
 
-    /// Returns how much was written; `nil` when a member has begun a later snapshot.
+    /// Returns the number of bytes written; `nil` when a member has begun a later snapshot.
     private func awaitShares(_ id: SnapshotID, asking request: SnapshotRequest) async throws(SnapshotError)
         -> Int?
     {
@@ -166,7 +166,7 @@ struct SaveCoordinator: Sendable {
                     if let share = report.share, share.id > id { return nil }
                 }
                 guard let share = report?.share, share.id == id else {
-                    // A member may end as soon as all have written.
+                    // In a final save a member may exit as soon as all have written, so look for its share in the store.
                     if request == .nothing,
                         try await attempt({ [shelf] () throws(SnapshotError) in
                             try shelf.hasShare(id, of: position)
@@ -192,7 +192,7 @@ struct SaveCoordinator: Sendable {
                 throw SnapshotError(.refused, "\(absentee.name) does not write its share")
             }
             if let deadline, deadline <= now { throw .overdue }
-            // The end is noticed within 2 % of the save's time.
+            // With this interval, the coordinator notices the end of a save within 2 % of its duration.
             await host.sleep(
                 for: min(max(now.elapsed(since: began) / 50, SnapshotBoard.pollInterval), SnapshotBoard.tick))
         }

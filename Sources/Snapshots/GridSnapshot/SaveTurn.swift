@@ -5,9 +5,9 @@ import GridSnapshotFormat
 
 /// One caller's wait for a snapshot that begins after its call; all callers that wait together, at whichever members, share one.
 ///
-/// The first member among those that want a save coordinates it. If two begin all the same, the later ID wins.
+/// Of the members that want a save, the first in member order coordinates it. If two begin all the same, the later ID wins.
 struct SaveTurn: Sendable {
-    /// How long callers are gathered; the other members, if there are any, also learn of this one meanwhile.
+    /// How long a caller waits for further callers, and for the other members to see its intent.
     private static let gatheringTime = Duration.milliseconds(100)
     /// How long a save waits for a handoff, or for a member that does not answer.
     private static let patience = Duration.seconds(20)
@@ -45,7 +45,7 @@ struct SaveTurn: Sendable {
             .refused, "members are starting, stopping, silent or handing off; try again later")
     }
 
-    /// Returns when the cluster has a base, or at the deadline; it takes the place of a background save.
+    /// Saves a base, and returns when the cluster has one or at the deadline; it supersedes a running background save.
     func saveBase(until deadline: Instant) async throws(SnapshotError) {
         board.update { $0.intents.append(.wantsBase) }
         defer { board.update { $0.withdraw(.wantsBase) } }

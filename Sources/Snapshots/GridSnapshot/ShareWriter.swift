@@ -8,14 +8,14 @@ private import GridVersioning
 
 /// Writes one member's share of a snapshot: the slots of which it is the primary.
 ///
-/// Every part of the share is read back: new ones are compared, and reused ones checked, so a save mends damage.
+/// The writer reads every part of the share back, whether it is new or reused, so a save repairs damage.
 final class ShareWriter: Sendable {
-    /// How far the stamps of peers may lag.
+    /// How far the clocks of peers may be behind.
     private static let clockMargin = Duration.seconds(1)
 
     private let id: SnapshotID
     private let syncStatus: SlotSyncStatus
-    /// After which a final share is given up; any other ends when the placement changes.
+    /// When a final share is abandoned; any other share has no deadline, and is abandoned when the placement changes.
     private let deadline: Instant?
     private let isPaced: Bool
     private let shelf: SnapshotShelf
@@ -66,7 +66,7 @@ final class ShareWriter: Sendable {
         }
     }
 
-    /// Tells the outcome through the board, where the share must have been begun.
+    /// Writes the share and records the outcome on the board, whose `share` the caller must have set to this ID.
     func carryOut() async {
         do {
             let former = try await step { [shelf, board] (_) throws(SnapshotError) in
@@ -80,7 +80,7 @@ final class ShareWriter: Sendable {
                     range.slots, numbered: range.number, unlessLike: former.first { $0.slots == range.slots })
                 groups.withLock { $0.append((range.number, group)) }
             }
-            // Without this record the snapshot inherits nothing.
+            // A failure is tolerated: without this record the snapshot only inherits nothing from the base.
             if let base = board.snapshotOrigin.base, base.id != id {
                 try? await board.publishChanges(since: base)
             }

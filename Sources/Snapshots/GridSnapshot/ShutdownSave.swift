@@ -4,17 +4,18 @@ import GridNode
 import GridSnapshotFormat
 private import GridStore
 
-/// What a member does that was told to end: if all were, they stop taking writes together and save instead of handing off.
+/// Runs when a member shuts down: if all members do, they stop taking writes together and save instead of handing off.
 ///
-/// Each step is taken when all hosts have taken the one before. So every acknowledged change is at its primary when that is read.
+/// A member takes each step only when all have taken the one before. So every acknowledged change has reached its primary before
+/// that primary writes its share.
 struct ShutdownSave {
-    /// How long after its own signal a member waits for those of the others.
+    /// How long after its own shutdown signal a member waits for the others to get theirs.
     private static let gatheringTime = Duration.seconds(1)
-    /// How long requests may take that were accepted before the users were refused.
+    /// How long the member lets accepted requests finish after it has begun to refuse clients.
     private static let answerTime = Duration.milliseconds(100)
-    /// How long a handoff or a replication that is under way is waited for, at most.
+    /// The longest wait for a handoff or for replication that is under way.
     private static let patience = Duration.seconds(4)
-    /// The members that stay are taken to have room for this share of their memory limits.
+    /// The percentage of their memory limits that the remaining members are assumed to be able to fill.
     private static let usablePercentage = 80
 
     private let shelf: SnapshotShelf
@@ -76,7 +77,7 @@ struct ShutdownSave {
         return .handOff(extraTime: isUnhurried && now < deadline ? deadline.elapsed(since: now) : .zero)
     }
 
-    /// Lets successors finish joining, and saves a base if the members that stay have no room for all entries.
+    /// Lets replacement members finish joining, and saves a base if the members that stay have no room for all entries.
     private func prepareHandoff(after round: SnapshotBoard.Round) async {
         let end = beganAt + board.configuration.shutdownTimeout / 4
         var round = round
@@ -89,7 +90,7 @@ struct ShutdownSave {
         let room = round.answered.filter { $0.phase <= .serving }.reduce(0) {
             $0 + ($1.standing?.limitInBytes ?? 0)
         }
-        // The others of a cluster in which each member owns everything get nothing new.
+        // If every member owns every slot, the handoff adds nothing to the others, so no base is needed.
         guard standings.count == round.reports.count, round.base == nil, round.syncStatus.ownedSlots != .all,
             standings.reduce(0, { $0 + $1.usedByteCount }) > room / 100 * Self.usablePercentage,
             board.current.isStoreUsable
@@ -99,7 +100,7 @@ struct ShutdownSave {
         }
     }
 
-    /// Whether all members answer and at least half of them end, so that an unfinished handoff would lose much.
+    /// Whether all members answer and at least half of them are shutting down, so that an unfinished handoff would lose much.
     private static func isSuccession(_ round: SnapshotBoard.Round) -> Bool {
         round.answered.count == round.reports.count
             && 2 * round.answered.count { $0.phase > .serving } >= round.reports.count
@@ -140,7 +141,7 @@ struct ShutdownSave {
                 board.fail(error)
             }
         }
-        // The end of a member would start a handoff among those that are still writing.
+        // Wait for the others: if this member exited now, those that are still writing would start a handoff.
         while host.now.instant < deadline, let round = await board.poll(),
             round.answered.contains(where: {
                 $0.phase == .resigned || $0.phase == .saving && $0.share?.stage == .writing

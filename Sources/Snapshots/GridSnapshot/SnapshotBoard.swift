@@ -8,7 +8,9 @@ import GridSnapshotFormat
 private import GridStore
 private import GridVersioning
 
-/// Where a member stands with snapshots, and the way to ask the others where they do.
+/// The snapshot state that a member's tasks share, and the polls that fetch the state of the other members.
+///
+/// In this module, *hosts* are the members that own slots.
 final class SnapshotBoard: Sendable {
     struct State: Sendable {
         var phase = SnapshotReport.Phase.starting
@@ -45,7 +47,7 @@ final class SnapshotBoard: Sendable {
         }
     }
 
-    /// What the hosts have answered to one question.
+    /// The hosts' answers to one poll.
     struct Round: Sendable {
         let syncStatus: SlotSyncStatus
         /// In the order of the hosts; `nil` for one that has not answered, or takes no part.
@@ -64,20 +66,20 @@ final class SnapshotBoard: Sendable {
             return bases.contains { $0?.isSaved == true } ? base : nil
         }
 
-        /// Whether all hosts see the same placement, and their reports are like this.
+        /// Whether all hosts have answered, see the same placement, and satisfy `isSo`.
         func isUnanimous(_ isSo: (SnapshotReport) -> Bool) -> Bool {
             let placement = syncStatus.fingerprint
             return reports.allSatisfy { $0.map { $0.placement == placement && isSo($0) } ?? false }
         }
     }
 
-    /// How long a member waits between two questions.
+    /// How long a member waits between two polls.
     static let pollInterval = Duration.milliseconds(20)
-    /// How often a member looks whether something is due.
+    /// How often a member checks whether something is due.
     static let tick = Duration.milliseconds(250)
-    /// How long a failing store is tried again.
+    /// How long `insist` retries a failing store.
     private static let storePatience = Duration.seconds(30)
-    /// The same for a record of changes, which a member also writes on its way out.
+    /// The shorter retry time for a change record, which a member also writes while it shuts down.
     private static let recordPatience = Duration.seconds(5)
 
     let host: any SnapshotHost
@@ -108,7 +110,7 @@ final class SnapshotBoard: Sendable {
         state.withLock { change(&$0) }
     }
 
-    /// What this member tells the others; the placement is read within the lock, so that it belongs to the phase.
+    /// This member's report; the placement is read under the lock, so that it is consistent with the phase.
     var report: SnapshotReport {
         let replica = host.replica
         return update { state in
@@ -131,10 +133,10 @@ final class SnapshotBoard: Sendable {
         }
     }
 
-    /// Asks all hosts; `nil` when this member is none.
+    /// Asks all hosts for their reports; `nil` when this member owns no slots, or the query fails.
     func poll(_ request: SnapshotRequest = .nothing) async -> Round? {
         var round = await ask(request)
-        // What a member understands may be known only from a connection to it.
+        // A member's capabilities may be unknown until there is a connection to it, so connect with another query and ask again.
         if round?.outsiders.isEmpty == false, await host.findings(of: .syncStatus) != nil {
             round = await ask(request)
         }
@@ -151,7 +153,7 @@ final class SnapshotBoard: Sendable {
         _ = await poll(.noteHeld(count: held.count))
     }
 
-    /// Writes the keys that have changed here since the base; it `isFinal` once the member has left.
+    /// Writes this member's record of the keys changed since the base; `isFinal` says that the member has left.
     func publishChanges(since base: BaseSnapshot, isFinal: Bool = false) async throws(SnapshotError) {
         guard let shelf else { return }
         try await insist(until: host.now.instant + Self.recordPatience) { [self] () throws(SnapshotError) in
@@ -165,7 +167,7 @@ final class SnapshotBoard: Sendable {
         }
     }
 
-    /// Runs `body` where it may block, and again while the store is overloaded, or `throughOutages` while it fails in any way.
+    /// Runs `body` on a worker, and retries while the store is overloaded or, with `throughOutages`, unavailable.
     func insist<Output: Sendable>(
         throughOutages: Bool = false, until deadline: Instant? = nil,
         _ body: @escaping @Sendable () throws(SnapshotError) -> Output
@@ -176,7 +178,7 @@ final class SnapshotBoard: Sendable {
             do {
                 return try await host.attempt(body)
             } catch {
-                // Only restores wait through outages, and a member that was told to end has no use for one.
+                // Only restores retry through outages, and a member that is shutting down no longer needs its restore.
                 guard error.isTransient || throughOutages && error.kind == .unavailable,
                     host.now.instant < end,
                     current.closingSince == nil || !throughOutages
@@ -187,7 +189,7 @@ final class SnapshotBoard: Sendable {
         }
     }
 
-    /// Counts a failure, and tells it unless it repeats the last one.
+    /// Counts a failure, and reports it unless it repeats the last one.
     func fail(_ error: SnapshotError) {
         let isNews = update { state in
             guard !state.isStopped else { return false }
@@ -197,7 +199,7 @@ final class SnapshotBoard: Sendable {
         if isNews { host.report(.failed(error)) }
     }
 
-    /// What has failed with `error` has succeeded now.
+    /// Clears the recorded problem if it is `error`, because the failed operation has now succeeded.
     func recover(from error: SnapshotError?) {
         update { if $0.statistics.problem == error?.description { $0.statistics.problem = nil } }
     }

@@ -3,7 +3,7 @@ import GridSnapshotFormat
 private import GridStore
 private import GridVersioning
 
-/// Finds the snapshot that a new cluster starts from, and tells why there is none.
+/// Finds the snapshot that a new cluster starts from, or reports why there is none.
 struct SnapshotChoice: Sendable {
     private enum Outcome {
         case snapshot(Snapshot, on: SnapshotShelf)
@@ -14,7 +14,7 @@ struct SnapshotChoice: Sendable {
 
     init(_ board: SnapshotBoard) { self.board = board }
 
-    /// `favourite` is what other members have chosen, which is taken whatever its age.
+    /// Chooses the snapshot to restore; `favourite` is the choice of other members, which is accepted whatever its age.
     func restore(preferring favourite: SnapshotID?) async -> Restore? {
         do {
             let outcome = try await board.insist { () throws(SnapshotError) in try choose(favourite) }
@@ -83,7 +83,7 @@ struct SnapshotChoice: Sendable {
         return snapshot
     }
 
-    /// Whether a snapshot is what a cluster leaves that could not read its source, and was never used.
+    /// Whether a snapshot is the empty one of a cluster that could not read its source and was never used.
     private func isStandIn(_ manifest: SnapshotManifest) -> Bool {
         board.configuration.source != nil && manifest.entryCount == 0 && manifest.flushFences.latest == .zero
     }

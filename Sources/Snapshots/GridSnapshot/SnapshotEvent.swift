@@ -1,9 +1,9 @@
 package import GridDeterminism
 package import GridSnapshotFormat
 
-/// Something about snapshots that an operator wants to read.
+/// An event of saving or restoring, for the log.
 package enum SnapshotEvent: Hashable, Sendable {
-    /// What a snapshot, or a member's part in it, amounts to.
+    /// The size and duration of a save, or of one member's restore.
     package struct Summary: Hashable, Sendable {
         package let id: SnapshotID
         package let entryCount: Int
@@ -13,27 +13,27 @@ package enum SnapshotEvent: Hashable, Sendable {
 
     /// The member waits with its start, because all members of the cluster are stopping.
     case waiting(memberCount: Int)
-    /// Told at the beginning, and every few seconds.
+    /// Reported at the beginning of a restore, and then every few seconds.
     case restoring(SnapshotID, percentage: Int)
     case restored(Summary)
     case notRestored(reason: String)
     /// An object was skipped.
     case damaged(SnapshotError)
-    /// The restored entries were discarded, because this member has been running all along.
+    /// The restored entries were discarded, because the member `survivor` has been running since before the restore.
     case discarded(survivor: String)
-    /// The member serves its users.
+    /// The member has begun to serve clients.
     case opened
-    /// Told by the member that has written the manifest.
+    /// Reported by the member that has written the manifest.
     case saved(Summary, writtenByteCount: Int, isFinal: Bool)
     /// No later snapshot has replaced these, so they stay until the operator restores or removes them.
     case held([SnapshotID])
-    /// A save has succeeded, but what it has replaced stays.
+    /// A save has succeeded, but the snapshots that it replaces could not be removed.
     case notRemoved(SnapshotError)
     case failed(SnapshotError)
 }
 
 extension SnapshotEvent.Summary {
-    /// Of a save that is complete at `wall`.
+    /// Summarizes a save that has completed at `wall`.
     init(of manifest: SnapshotManifest, at wall: WallTime) {
         self.init(
             id: manifest.id, entryCount: manifest.entryCount, byteCount: manifest.byteCount,

@@ -21,7 +21,7 @@ package protocol SnapshotHost: Sendable {
     /// Runs `body` where it may block; `nil` when the host has stopped.
     func work<Output: Sendable>(_ body: @escaping @Sendable () -> Output) async -> Output?
 
-    /// `nil` when it has failed.
+    /// Runs a cluster query; `nil` when it fails.
     func findings(of clusterQuery: ClusterQuery) async -> ClusterQueryResults?
 
     /// Replaces the seeds that were discovered; the node begins to look for its cluster at the first call.

@@ -14,7 +14,7 @@ final class SnapshotOrigin: Sendable {
         var standing = SnapshotStanding()
         /// The members that held the entries of the parent.
         var hosts: [NodeID] = []
-        /// What ``SnapshotStanding/refillStep`` is about.
+        /// The fingerprint of the placement to which ``SnapshotStanding/refillStep`` applies.
         var refillPlacement: UInt64 = 0
     }
 
@@ -36,12 +36,12 @@ final class SnapshotOrigin: Sendable {
         }
     }
 
-    /// The entries of these hosts come from `parent`.
+    /// Records that the entries of `hosts` come from `parent`.
     func descend(from parent: SnapshotID?, mayLack: Bool, among hosts: [NodeID]) {
         state.withLock { ($0.standing.parent, $0.standing.mayLack, $0.hosts) = (parent, mayLack, hosts) }
     }
 
-    /// The cluster has saved its entries.
+    /// Makes a completed snapshot the parent, unless the parent is later.
     func note(saved id: SnapshotID, keepsBase: Bool, among hosts: [NodeID]) {
         state.withLock { state in
             guard state.standing.parent.map({ $0 < id }) ?? true else { return }
@@ -58,7 +58,7 @@ final class SnapshotOrigin: Sendable {
         state.withLock { ($0.standing.refillStep, $0.refillPlacement) = (step, syncStatus.fingerprint) }
     }
 
-    /// Takes a base, for which what is recorded until now counts; `nil` gives up the base and forgets that.
+    /// Sets the base, and keeps the changes recorded so far; `nil` drops the base and those changes.
     func adopt(_ base: BaseSnapshot?) {
         state.withLock { state in
             guard let base else { return dropBase(in: &state) }
@@ -72,7 +72,7 @@ final class SnapshotOrigin: Sendable {
         state.withLock { if $0.standing.base?.id == base.id { dropBase(in: &$0) } }
     }
 
-    /// The changes since the base, and the members that have seen the others; `nil` if it is not the base any more.
+    /// The keys changed here since the base, and the members seen owning slots; `nil` if `base` has been dropped.
     func changes(since base: BaseSnapshot) -> (changed: KeyFilter, hosts: [NodeID])? {
         let changes = (replica.changedKeys.filter, replica.changedKeys.hosts)
         return self.base?.id == base.id ? changes : nil

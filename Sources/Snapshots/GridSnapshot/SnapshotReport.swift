@@ -3,24 +3,39 @@ import GridNode
 import GridSnapshotFormat
 import GridWire
 
-/// What a member tells the others of its part in snapshots.
+/// A member's snapshot status, which is its answer to a ``SnapshotRequest``.
 ///
-/// A later release may append fields.
+/// A member without snapshots sends an empty answer. An absent ID or time is 0, and a later release may append fields.
+///
+///     u8      phase: 0 starting, 1 restoring, 2 restored, 3 serving, 4 leaving, 5 closing, 6 frozen, 7 resigned, 8 saving
+///     u8      flags: 1 its slots are synced, 2 its outboxes are delivered, 4 it has looked for a snapshot to restore
+///     u64     the snapshot that it has chosen to restore
+///     u64     fingerprint of the members that own slots
+///     u64     the ID that it proposes for the next snapshot
+///     u64     the time that no restored entry exceeds
+///     u64     the epoch below which a member is a survivor
+///     u64     the latest snapshot
+///     u64     ID of its latest share
+///     if it has a share:
+///       u8      0 writing, 1 written, 2 failed
+///       count   bytes written
+///       text    reason for a failure
+///     a SnapshotStanding, unless the member runs 0.2.0
 struct SnapshotReport: Hashable, Sendable {
-    /// The numbers are part of the protocol.
+    /// The member's phase; the raw values are part of the protocol.
     ///
     ///     starting ─► restoring ◄─► restored ─► serving ─► closing ─► frozen ─► resigned ─► saving
     ///                                                         └──────────┴────► leaving
     enum Phase: UInt8, Comparable, Sendable {
         case starting, restoring, restored
         case serving
-        /// It hands its slots over, because others stay.
+        /// The member hands off its slots, because others stay.
         case leaving
-        /// It was told to end, and looks whether the others were, too.
+        /// The member is shutting down, and checks whether the others are too.
         case closing
-        /// It refuses its users.
+        /// The member refuses client requests.
         case frozen
-        /// It decides no change any more.
+        /// The member no longer executes changes as a primary.
         case resigned
         case saving
 
@@ -50,7 +65,7 @@ struct SnapshotReport: Hashable, Sendable {
     /// Whether it has looked for a snapshot to restore, and which one it has found.
     var hasChosen = false
     var choice: SnapshotID?
-    /// What it would name the next snapshot; fixed once it has resigned.
+    /// The ID that the member proposes for the next snapshot; fixed once it has resigned.
     var proposal = SnapshotID(rawValue: 0)
     var latestID: SnapshotID?
     var provenance: SnapshotHooks.Provenance?

@@ -1,15 +1,22 @@
 import GridSnapshotFormat
 private import GridWire
 
-/// What comes with the question for a ``SnapshotReport``; what is not understood counts as nothing.
+/// The request that a poll for a ``SnapshotReport`` carries; one that cannot be decoded counts as `nothing`.
+///
+/// `nothing` is empty. Any other request begins with its kind:
+///
+///     u8 1   u64 ID      u64 fingerprint of the placement   u8 1 for a base
+///     u8 2   u64 ID      u8 1 if the cluster keeps its base
+///     u8 3   u64 number of held snapshots
+///     u8 4   u64 0
 enum SnapshotRequest: Hashable, Sendable {
     case nothing
-    /// To write a share, if the member sees this placement; for a ``BaseSnapshot`` it records changes from now on.
+    /// Asks the member to write its share, if it sees this placement; for a ``BaseSnapshot`` it also starts to record changes.
     case write(SnapshotID, placement: UInt64, isBase: Bool)
     /// The snapshot is complete; unless it `keepsBase`, an earlier base is of no more use.
     case note(SnapshotID, keepsBase: Bool)
     case noteHeld(count: Int)
-    /// To report the used bytes, which takes the lock of every shard.
+    /// Asks the member to report its used bytes, which takes the lock of every shard.
     case measure
 
     init(_ bytes: [UInt8]) {

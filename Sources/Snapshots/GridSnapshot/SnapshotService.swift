@@ -8,11 +8,11 @@ private import GridVersioning
 
 /// The snapshots of one member, from its start to its end; see the article "Snapshots and restarts" for the design.
 package final class SnapshotService: Sendable {
-    /// What a member that was told to end has to do next.
+    /// What a member that is shutting down has to do next.
     package enum Ending: Hashable, Sendable {
         /// Nothing: all members have stopped together.
         case saved
-        /// To hand its slots to those that stay, which may take this much longer than usual.
+        /// Hand off its slots to the members that stay, which may take `extraTime` longer than usual.
         case handOff(extraTime: Duration)
     }
 
@@ -23,7 +23,7 @@ package final class SnapshotService: Sendable {
 
     /// How soon a periodic save is repeated that has failed.
     private static let retryInterval = Duration.seconds(30)
-    /// How long the last member that a snapshot needs refuses its users for a refill that has not begun.
+    /// How long the member that completes the cluster refuses clients while it waits for a refill to begin.
     private static let refillPatience = Duration.seconds(60)
 
     private let board: SnapshotBoard
@@ -33,13 +33,13 @@ package final class SnapshotService: Sendable {
     private var host: any SnapshotHost { board.host }
     private var configuration: SnapshotConfiguration { board.configuration }
 
-    /// From now on the users of the member are refused, until the restore is over.
+    /// Makes the member refuse clients until the restore is over.
     package init(on host: any SnapshotHost, _ configuration: SnapshotConfiguration) {
         board = SnapshotBoard(on: host, configuration)
         presence = Presence(board)
         guard !configuration.isGuest else { return }
         host.replica.snapshots.hold = .restoring
-        // Peers may have it decide changes before it has heard of a base.
+        // Peers may forward writes to this member before it has heard of a base.
         host.replica.changedKeys.record(since: HybridTimestamp(wall: host.now.wall, counter: 0))
     }
 
@@ -73,7 +73,7 @@ package final class SnapshotService: Sendable {
         }
     }
 
-    /// The same without waiting; returns `false` when this member is saving already.
+    /// Starts a save in the background; returns `false` when this member is saving already.
     package func beginSave() -> Bool {
         let mayBegin = board.update { state in
             state.share?.stage != .writing && state.intents.isEmpty && state.take(.wantsSave)
@@ -87,7 +87,7 @@ package final class SnapshotService: Sendable {
         return true
     }
 
-    /// The member was told to end; the earlier the others know, the less they wait for one another.
+    /// Announces that the member is shutting down; the earlier the others know, the less they wait for one another.
     package func announceEnd() {
         let now = host.now.instant
         let wasServing = board.update { state in
@@ -120,7 +120,7 @@ package final class SnapshotService: Sendable {
         return ending
     }
 
-    /// The member has left, and decides no change any more.
+    /// Writes the final change record of a member that has left, if the cluster has a base.
     package func noteDeparture() async {
         guard let base = board.snapshotOrigin.base else { return }
         host.replica.resign()
@@ -159,7 +159,7 @@ package final class SnapshotService: Sendable {
         await savePeriodically()
     }
 
-    /// The member that completes the cluster is not ready before all have the rest of the snapshot.
+    /// Keeps the member that completes the cluster from being ready until all members have the rest of the snapshot.
     private func awaitRefill() async {
         let end = host.now.instant + Self.refillPatience
         while board.isServing, let base = board.snapshotOrigin.base, base.needsRefill,
@@ -170,13 +170,13 @@ package final class SnapshotService: Sendable {
         }
     }
 
-    /// The first member of a new cluster removes what killed saves have left, and tells which snapshots are held.
+    /// On the first member of a new cluster, removes the leftovers of interrupted saves, and reports the held snapshots.
     private func tidyUp() async {
         guard let shelf = board.shelf, board.current.statistics.problem == nil,
             SlotSyncStatus(of: host.replica)?.position == 0
         else { return }
         let bound = SnapshotID(rawValue: host.replica.node.epoch << 16)
-        // The next save does the same, and reports a failure.
+        // A failure is ignored here: the next save repeats the cleanup, and reports it.
         let held = try? await host.attempt { [board, presence] () throws(SnapshotError) in
             let retention = try Retention(of: board.cluster, on: shelf)
             if try !presence.seesStrangers() {
@@ -209,7 +209,7 @@ package final class SnapshotService: Sendable {
         }
     }
 
-    // MARK: Questions of members
+    // MARK: Answering polls
 
     private func answer(_ request: SnapshotRequest) -> [UInt8] {
         switch request {

@@ -3,7 +3,19 @@ import GridSnapshotFormat
 import GridVersioning
 import GridWire
 
-/// How a member's entries relate to the snapshots, and what it is about to do with them; a part of its ``SnapshotReport``.
+/// The part of a ``SnapshotReport`` that has the member's parent, base and intent to save.
+///
+///     u8      flags: 1 it may lack entries of its parent, 2 the base is saved, 4 the base needs a refill
+///     u8      0 wants no save, 1 wants a save, 2 coordinates one, 3 wants a base, 4 coordinates one
+///     u8      refill: 0 not begun, 1 begun, 2 first round done, 3 second round done
+///     count   used bytes
+///     count   memory limit
+///     u64     the parent, or 0
+///     u64     the base, or 0
+///     if it has a base:
+///       count   number of members that saved the base
+///       u64     the timestamp after which an entry counts as a change
+///       u64     the time at which the base is given up
 struct SnapshotStanding: Hashable, Sendable {
     /// Of two members that want to coordinate a save, the one with the higher intent goes first.
     enum Intent: UInt8, Comparable, Sendable {
@@ -21,7 +33,7 @@ struct SnapshotStanding: Hashable, Sendable {
 
     /// The snapshot that was restored whole or saved last; `nil` after a cold start or a partial restore.
     var parent: SnapshotID?
-    /// Whether members have gone, or run out of room during a restore, since then.
+    /// Whether entries of the parent may be missing, because members have gone or ran out of memory during a restore.
     var mayLack = false
     var base: BaseSnapshot?
     var intent = Intent.none

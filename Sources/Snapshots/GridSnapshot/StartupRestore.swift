@@ -7,14 +7,18 @@ private import GridVersioning
 
 /// Decides whether a new member restores, and lets it serve when that is over.
 ///
-/// A snapshot goes only into a cluster in which nobody has served a user yet, so it cannot undo a change. Every member refuses its
-/// users until all have restored what they own under the same placement; one that finds a member serving restores nothing.
+/// Only a cluster in which no member has served a client restores, so a restore cannot undo a change. Every member refuses
+/// clients until all have restored their slots under the same placement. A member that finds another one serving restores
+/// nothing.
 struct StartupRestore {
-    /// How long the members are waited for that a snapshot suggests are still to come.
+    /// How long a member waits for further members, if there are fewer than saved the snapshot.
     private static let gatheringTime = Duration.seconds(2)
     /// How long members may disagree on the placement, or be silent, before this one serves anyway.
     private static let patience = Duration.seconds(30)
-    /// A member that started so much earlier than all that restore has not started together with them.
+    /// A member that started this much earlier than all restoring members counts as a survivor of an earlier cluster.
+    ///
+    /// So does one that started before all of them and before the snapshot's last timestamp. The window allows for members that
+    /// were started together but found each other late.
     private static let startWindow = Duration.seconds(10)
 
     private let board: SnapshotBoard
@@ -29,7 +33,7 @@ struct StartupRestore {
     private var hooks: SnapshotHooks { host.replica.snapshots }
     private var hasChosen: Bool { board.current.hasChosen }
 
-    /// Changes with every step of this member, after which there is nothing to wait for.
+    /// A value that changes with every step of this member; after a step, the member polls again without a pause.
     private var progress: (SnapshotReport.Phase, hasChosen: Bool, slotCount: Int) {
         (board.current.phase, hasChosen, restored.count)
     }
@@ -90,7 +94,7 @@ struct StartupRestore {
         return false
     }
 
-    /// Members that look at different moments can differ on the age of a snapshot; then all take it.
+    /// Whether all members have chosen; if they disagree on whether a snapshot is too old, all of them take it.
     private mutating func isAgreed(in reports: [SnapshotReport]) async -> Bool {
         let favourite = reports.compactMap(\.choice).max()
         guard
@@ -105,7 +109,7 @@ struct StartupRestore {
         return false
     }
 
-    /// A member that begins alone reads all slots, and may not have the memory for them.
+    /// Waits for the expected members, because a member that begins alone reads all slots and may lack the memory for them.
     private func mayBegin(_ restore: Restore, in round: SnapshotBoard.Round, at now: Instant) -> Bool {
         guard restored.isEmpty, round.answered.allSatisfy({ $0.phase == .starting }) else { return true }
         let isGathered =
@@ -132,14 +136,14 @@ struct StartupRestore {
         let bound = min(first, max(first - Self.startWindow, manifest.endTime))
         hooks.provenance = SnapshotHooks.Provenance(end: manifest.endTime, firstEpoch: bound.milliseconds)
         host.replica.changedKeys.record(since: manifest.end)
-        // Only with digests does a store remember which stamps it evicts; a refill needs that.
+        // A store records the timestamps that it evicts only when it keeps digests, and a refill needs those timestamps.
         if hosts.count < restore.snapshot.memberCount {
             _ = host.replica.store.prepareDigests(at: host.now.wall)
         }
         return true
     }
 
-    /// Serves with the members that do so already, or without any.
+    /// Starts to serve without completing a restore, and adopts the parent and base of the members that serve already.
     private func join(_ round: SnapshotBoard.Round) -> Bool {
         let serving = round.answered.filter { $0.phase >= .serving }
         return open(ifPlacedAs: nil) {
@@ -150,7 +154,7 @@ struct StartupRestore {
         }
     }
 
-    /// Serves as one of the first members, all of which have restored.
+    /// Starts to serve as a member of a new cluster, all of whose members have restored.
     private func found(_ round: SnapshotBoard.Round) -> Bool {
         let (syncStatus, mayLack) = (
             round.syncStatus, round.answered.contains { $0.standing?.mayLack == true }
@@ -171,7 +175,9 @@ struct StartupRestore {
         }
     }
 
-    /// A member that has joined since may have been told that this one does not serve yet.
+    /// Enters the phase `serving`, unless the placement has changed.
+    ///
+    /// A member that has joined since the poll may have been told that this one does not serve yet, and may be restoring.
     private func open(ifPlacedAs fingerprint: UInt64?, settlingOrigin: () -> Void) -> Bool {
         let replica = host.replica
         return board.update { state in
@@ -179,7 +185,7 @@ struct StartupRestore {
                 return false
             }
             settlingOrigin()
-            // Nobody has anything to hand over that this member has not read itself.
+            // No member has anything to hand off that this member has not read from the snapshot itself.
             if state.phase == .restored, state.choice != nil,
                 state.restoredUnder == SlotSyncStatus(of: replica)?.fingerprint
             {

@@ -5,9 +5,9 @@ package struct SnapshotError: Error, Hashable, Sendable, CustomStringConvertible
         case unavailable
         /// An object is missing, or is not what was written.
         case damaged
-        /// A later release has written it.
+        /// The object has a later format version than this release reads.
         case newerFormat
-        /// The cluster is in no state for it.
+        /// The state of the cluster does not permit the operation.
         case refused
     }
 

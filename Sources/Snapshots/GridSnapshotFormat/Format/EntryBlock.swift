@@ -5,9 +5,12 @@ private import GridReplication
 package import GridStore
 package import GridWire
 
-/// Entries that are compressed and checked together, as a manifest describes them.
+/// A manifest's description of one block: entries that are compressed and checksummed together.
+///
+/// The block itself is a sequence of entries, encoded as for replication. It is compressed with LZ4 if its stored and expanded
+/// lengths differ. ``SnapshotPart`` shows the layout of this description.
 package struct EntryBlock: Hashable, Sendable {
-    /// Is given an entry as it is replicated, which is borrowed until it returns.
+    /// Receives an entry in its replicated form; the spans are valid only during the call.
     package typealias Visitor = (_ key: Span<UInt8>, EntryMetadata, _ stored: Span<UInt8>) -> Void
 
     /// The largest value, and room for the entries before it.
@@ -17,14 +20,14 @@ package struct EntryBlock: Hashable, Sendable {
 
     package let slots: ClosedRange<UInt16>
     package let entryCount: Int
-    /// As it is stored; it is compressed if that is less than the next.
+    /// The stored length, which is less than `expandedByteCount` if the block is compressed.
     package let byteCount: Int
     private let expandedByteCount: Int
     private let checksum: UInt32
 
     var isCompressed: Bool { byteCount != expandedByteCount }
 
-    /// Describes `entries`, and makes them what is stored.
+    /// Describes `entries`, and replaces them with the bytes to store, which may be compressed.
     init(packing entries: inout [UInt8], count: Int, of slots: ClosedRange<UInt16>, compressing: Bool = true)
     {
         self.slots = slots
@@ -88,7 +91,7 @@ package struct EntryBlock: Hashable, Sendable {
 }
 
 extension SnapshotPart.Stretch {
-    /// Gives `body` the entries of the sound blocks among the bytes of this stretch; returns what is wrong with the others.
+    /// Gives `body` the entries of the intact blocks of this stretch; returns the first problem with the other blocks.
     package func visit(_ bytes: [UInt8]?, _ body: EntryBlock.Visitor) -> SnapshotError? {
         guard let bytes else { return .missing(name) }
         var (offset, problem) = (0, String?.none)
@@ -103,7 +106,7 @@ extension SnapshotPart.Stretch {
 }
 
 extension EntryMetadata {
-    /// Whether an entry has a value that a client, or a loader as a stale one, may still be given.
+    /// Whether a client may still read the entry, or a loader may still serve it as stale; a snapshot holds only such entries.
     package func isOfUse(_ stored: Span<UInt8>, at wall: WallTime) -> Bool {
         guard !isTombstone else { return false }
         guard let expiry, expiry <= wall else { return true }

@@ -1,14 +1,15 @@
 private import GridCollections
 import GridWire
 
-/// What every object begins with, and the checksum at the end of those that are read whole.
+/// The kind of a stored object, and the header and checksum around its content.
 ///
 ///     ┌──────────┬─────────┬──────┬─────────┬─────────────────────────┐
 ///     │ GRIDSNAP │ version │ kind │ content │ CRC-32C of all the rest │
 ///     │ 8        │ 2       │ 1    │         │ 4                       │
 ///     └──────────┴─────────┴──────┴─────────┴─────────────────────────┘
 ///
-/// The numbers are part of the format.
+/// The widths are in bytes. The numbers of the kinds are part of the format. Contents use the wire format's encodings of
+/// integers, counts, texts and sets of slots. In their layouts, a `list` is a count followed by that many items.
 package enum Envelope: UInt8 {
     case manifest = 1
     /// It has no checksum at its end, because its manifest has one for each block.
@@ -37,7 +38,7 @@ package enum Envelope: UInt8 {
         return written + (0..<4).map { UInt8(truncatingIfNeeded: checksum >> (24 - 8 * $0)) }
     }
 
-    /// Requires that the object `name` begins like one of this kind.
+    /// Throws unless the object `name` begins with the header of this kind.
     func checkHeader(of bytes: [UInt8], named name: String) throws(SnapshotError) {
         guard bytes.count >= Self.headerByteCount, bytes.starts(with: Self.magic) else {
             throw .damaged(name, "it does not begin with GRIDSNAP and a version")

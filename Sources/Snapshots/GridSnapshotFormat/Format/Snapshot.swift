@@ -4,7 +4,7 @@ private import GridVersioning
 
 /// A manifest together with its ancestry.
 package struct Snapshot: Sendable {
-    /// After a possible loss, a snapshot replaces its ancestors once it has this share of their entries.
+    /// If entries may have been lost, a snapshot replaces its ancestors only once it has this percentage of their entries.
     private static let replacingPercentage = 90
 
     package var manifest: SnapshotManifest
@@ -13,7 +13,7 @@ package struct Snapshot: Sendable {
         self.manifest = manifest
     }
     package var ancestry = SnapshotAncestry()
-    /// Whether its ancestry or a later record of fences is damaged, so that entries of it are left out.
+    /// Whether its ancestry or a later fence record is damaged, so that a restore leaves out some of its entries.
     package var isImpaired = false
 
     package var id: SnapshotID { manifest.id }
@@ -21,13 +21,13 @@ package struct Snapshot: Sendable {
     /// All that a restore reads: its own parts, and then those that it has inherited.
     package var layers: [SnapshotAncestry.Layer] { [.init(parts: manifest.parts)] + ancestry.layers }
 
-    /// About how many keys it has; layers overlap.
+    /// An estimate of the number of keys: the count of the largest layer, because layers overlap.
     package var entryCount: Int { layers.map(\.entryCount).max() ?? 0 }
 
     /// How many members it takes to hold all of it.
     package var memberCount: Int { max(manifest.memberCount, ancestry.memberCount) }
 
-    /// Takes the entries of `base` for the keys that have not changed since.
+    /// Inherits the parts of `base` as layers, which are valid for the keys that are not in `changed`.
     package mutating func inherit(from base: Snapshot, changed: KeyFilter) {
         ancestry.memberCount = base.memberCount
         ancestry.layers = base.layers.prefix(SnapshotAncestry.maximumLayerCount).map { layer in
@@ -37,7 +37,10 @@ package struct Snapshot: Sendable {
         }
     }
 
-    /// Records that the saved state comes from `parent`; it `mayLack` entries if members have gone or run out of room since.
+    /// Records `parent` and its ancestors as the ancestors of this snapshot.
+    ///
+    /// `mayLack` says that members have gone or run out of memory since `parent`. The ancestors are then held until a descendant
+    /// has enough entries, or follows a flush.
     package mutating func descend(from parent: Snapshot, mayLack: Bool) {
         let isFlushed = manifest.flushFences.latest > parent.manifest.flushFences.latest
         let (count, least) = (entryCount, mayLack ? parent.entryCount * Self.replacingPercentage / 100 : 0)

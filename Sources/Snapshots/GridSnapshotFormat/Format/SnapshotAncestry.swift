@@ -2,6 +2,17 @@ package import GridReplication
 import GridWire
 
 /// Which snapshots a snapshot descends from, and which of their entries belong to it as well.
+///
+/// The content of the object `ancestry/ID`:
+///
+///     u64     ID
+///     list of ancestors
+///       u64     ID
+///       count   entries that a descendant needs to replace it; 0 if it is replaced
+///     count   number of members that held the layers
+///     list of layers, the latest first
+///       list of parts (see SnapshotPart)
+///       filter of the changed keys (see ChangeRecords)
 package struct SnapshotAncestry: Hashable, Sendable {
     struct Ancestor: Hashable, Sendable {
         let id: SnapshotID
@@ -9,7 +20,7 @@ package struct SnapshotAncestry: Hashable, Sendable {
         var neededEntryCount = 0
     }
 
-    /// Parts whose entries count, except for some keys.
+    /// Parts whose entries are valid, except for the keys in the filter `changed`.
     package struct Layer: Hashable, Sendable {
         package var parts: [SnapshotPart]
         package var changed = KeyFilter()

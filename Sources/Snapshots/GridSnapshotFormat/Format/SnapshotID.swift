@@ -9,7 +9,9 @@ private import GridVersioning
 ///     │ 48           │ 8                │ 8                │
 ///     └──────────────┴──────────────────┴──────────────────┘
 ///
-/// The hashes keep apart the objects of clusters that share a place. Release 0.2.0 has a counter there, which is mostly below 256.
+/// The widths are in bits. The first field is Unix time. The other two are hashes of names, which keep apart the objects of
+/// clusters and coordinators that share a location. IDs of release 0.2.0 have a counter there, which is mostly below 256. Object
+/// names contain the ID as 16 hexadecimal digits.
 package struct SnapshotID: Hashable, Comparable, Sendable, CustomStringConvertible {
     private static let digitCount = 16
 
@@ -30,10 +32,10 @@ package struct SnapshotID: Hashable, Comparable, Sendable, CustomStringConvertib
         self.rawValue = rawValue
     }
 
-    /// The snapshot that an object was written for, whose name begins with it.
+    /// Reads the ID at the beginning of an object's name.
     package init?(beginning name: String) { self.init(name.prefix(Self.digitCount)) }
 
-    /// Whether the cluster may have made it, for objects that no manifest explains.
+    /// Whether the ID may be one of `cluster`; this attributes the objects that no manifest lists.
     package func mayBelong(to cluster: String) -> Bool {
         [0, Self.mark(of: cluster)].contains(rawValue >> 8 & 0xFF)
     }

@@ -4,17 +4,34 @@ package import GridStore
 package import GridVersioning
 import GridWire
 
-/// What a snapshot consists of; it is written last, so a snapshot exists when its manifest does.
+/// The list of a snapshot's parts; it is written last, so a snapshot exists when its manifest does.
+///
+/// Shares and fence records have the same content:
+///
+///     u64     ID
+///     u64     a timestamp that no entry exceeds
+///     u8      flags: 1 saved by a clean shutdown, 2 has an ancestry object
+///     text    cluster name
+///     count   number of members that saved it
+///     u64×16  flush fence of each logical database
+///     list of tag fences
+///       u64     tag
+///       u64     timestamp
+///       u8      1 if it is the floor of a bucket of fences
+///     list of groups
+///       set of slots
+///       u64     digest of the keys and versions
+///       list of parts (see SnapshotPart)
 package struct SnapshotManifest: Hashable, Sendable {
     /// The entries of some slots, which are written again only when one of them has changed.
     package struct Group: Hashable, Sendable {
         package let slots: SlotSet
-        /// Of the keys and versions, whatever their order.
+        /// A digest of the keys and versions, which does not depend on their order.
         let digest: UInt64
         package var parts: [SnapshotPart]
     }
 
-    /// More of anything fit into no memory.
+    /// The limit for decoded counts; longer lists would not fit into memory.
     static let maximumCount = 1 << 32
 
     package var id: SnapshotID

@@ -1,35 +1,46 @@
 package import GridIdentity
 package import GridWire
 
-/// One object with entries: a header, and blocks in the order of their slots.
+/// One object with entries: the header of an ``Envelope``, and then blocks in the order of their slots.
+///
+/// A manifest describes each block, so a member can fetch and verify just the byte ranges of its own slots:
+///
+///     text    name within parts/
+///     list of blocks
+///       u16     first slot
+///       u16     last slot
+///       count   entries
+///       count   stored bytes
+///       count   expanded bytes
+///       u32     CRC-32C of the stored bytes
 package struct SnapshotPart: Hashable, Sendable {
-    /// Blocks that lie side by side, and so are fetched together.
+    /// Adjacent blocks, which a restore fetches with one request.
     package struct Stretch: Hashable, Sendable {
-        /// Of the object.
+        /// The name of the part's object.
         package let name: String
         package fileprivate(set) var range: Range<Int>
         package fileprivate(set) var blocks: [EntryBlock]
     }
 
-    /// Reading so many bytes in vain costs less than another request.
+    /// Reading this many unneeded bytes costs less than another request.
     private static let longestGap = 16 << 10
     /// Bounds the memory of a restore, unless one block is longer.
     private static let longestStretch = 1 << 20
 
-    /// Within the folder of parts.
+    /// The name within `parts/`.
     let fileName: String
     var blocks: [EntryBlock] = []
 
     package var name: String { SnapshotShelf.Folder.parts.name(fileName) }
 
-    /// How a listing of that folder shows it.
+    /// The part as it appears in a listing of `parts/`.
     var listing: ListedObject { ListedObject(name: fileName, byteCount: byteCount) }
 
     package var byteCount: Int { blocks.reduce(Envelope.headerByteCount) { $0 + $1.byteCount } }
 
     package var entryCount: Int { blocks.reduce(0) { $0 + $1.entryCount } }
 
-    /// What has to be read for the entries of some slots.
+    /// The byte ranges to fetch for the entries of `slots`.
     package func stretches(with slots: SlotSet) -> [Stretch] {
         var (stretches, offset, skipped) = ([Stretch](), Envelope.headerByteCount, [EntryBlock]())
         for block in blocks {

@@ -4,8 +4,19 @@ package import GridReplication
 private import GridWire
 
 /// The keys that have changed since a base snapshot, as each member has recorded them in `changes/BASE-MEMBER`.
+///
+/// `MEMBER` is a hash of the member's name and epoch. A filter has 2¹⁸ words, and each key sets two bits in one word. The key's
+/// hash is its CRC-32C, passed through the SplitMix64 finalizer. Bits 12–29 of the hash choose the word, and bits 0–5 and 6–11
+/// choose the two bits. The content of a record:
+///
+///     u64     an ID later than every save that the member had begun; all bits set once the member has left
+///     list of the members that it has seen owning slots
+///       u64     hash of the member
+///     filter: a list of the words that are not 0
+///       count   index of the word
+///       u64     the word
 package struct ChangeRecords: Sendable {
-    /// Reads one record, and repeats that if it has to: a busy store seldom answers the reads for all members in a row.
+    /// Reads one record, with retries; each read is retried separately, because a busy store seldom answers all of them in a row.
     package typealias Attempt = (@escaping @Sendable () throws(SnapshotError) -> Record?)
         async throws(SnapshotError)
         -> Record?
@@ -41,7 +52,8 @@ package struct ChangeRecords: Sendable {
 
     /// All changes, or `nil` if some may be unknown.
     ///
-    /// That takes a record of each of the present `hosts` from after `time`, and a final one of every other member that has owned slots.
+    /// The changes are known if each of the present `hosts` has written a record after `time`, and every other member that has
+    /// owned slots has written a final one.
     package func read(of hosts: [NodeID], after time: SnapshotID, by attempt: Attempt)
         async throws(SnapshotError)
         -> KeyFilter?
@@ -61,7 +73,7 @@ package struct ChangeRecords: Sendable {
 
     private func record(of member: UInt64) throws(SnapshotError) -> Record? {
         guard let bytes = try shelf.store.read(name(member), in: nil) else { return nil }
-        // A damaged record proves as little as a missing one.
+        // A damaged record counts as missing.
         return try? Envelope.changes.open(bytes, named: name(member)) { (reader) throws(WireError) in
             var (time, hosts) = (SnapshotID(rawValue: try reader.readUInt64()), [UInt64]())
             for _ in 0..<(try reader.readCount(of: "members", maximum: Int(UInt16.max))) {

@@ -3,7 +3,8 @@ private import GridVersioning
 
 /// The flushes and tag invalidations between two snapshots, so that a restore after a crash does not undo them.
 ///
-/// A record is a manifest without entries, named `fences/ID-SERIES`. It includes the earlier records of its series.
+/// A record is a manifest without groups, named `fences/ID-SERIES`. A series is the records of one writer for one parent
+/// snapshot, and each record includes the earlier ones of its series.
 package struct FenceRecords: Sendable {
     package let shelf: SnapshotShelf
 
@@ -20,7 +21,7 @@ package struct FenceRecords: Sendable {
 
     /// Adds the fences that a cluster has recorded after a snapshot.
     ///
-    /// A damaged record, of which `skip` hears, may have had any fence, so it counts as a flush of everything.
+    /// A damaged record is reported to `skip`. It may have held any fence, so it counts as a flush of everything.
     package func add(to snapshot: inout Snapshot, ofCluster cluster: String, skip: (SnapshotError) -> Void)
         throws(SnapshotError)
     {

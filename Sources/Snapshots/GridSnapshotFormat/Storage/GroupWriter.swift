@@ -8,21 +8,22 @@ import GridWire
 
 /// Turns the entries of some slots into parts, one at a time, while the store goes on serving.
 ///
-/// It holds the lock of a shard for a few entries at a time, and one part in memory.
+/// It holds the lock of a shard for a few entries at a time, and one part in memory. A part has about 1/128 of the memory limit,
+/// but between 256 KiB and 8 MiB. Parts hold no tombstones, and an expired entry only within its stale window.
 package struct GroupWriter: Sendable {
-    /// Into how many ranges the slots are divided; a group is what one member is the primary of in one range.
+    /// The number of slot ranges; a group is the slots of one primary within one range.
     static let rangeCount = 64
     /// A block ends with the first slot that makes it this long.
     ///
     /// Smaller blocks compress worse; with larger ones a member reads more of the slots of others.
     private static let blockByteCount = 8 << 10
-    /// So much of one slot is a block by itself.
+    /// The entries of one slot become a block of their own when they reach this length.
     private static let longBlockByteCount = 64 << 10
-    /// After so many blocks in a row that did not compress, only one in so many is tried.
+    /// After this many incompressible blocks in a row, the writer tries to compress only one block in this many.
     private static let trialCount = 8
     private static let slotsPerRange = KeySlot.count / rangeCount
 
-    /// Entries in the form of a block.
+    /// The encoded entries of one slot, before they are packed into a block.
     private struct Pile {
         var writer = WireWriter()
         var count = 0
@@ -52,12 +53,12 @@ package struct GroupWriter: Sendable {
         return groups.enumerated().filter { !$0.element.isEmpty }.map { ($0, $1) }
     }
 
-    /// What has been written.
+    /// The manifest's description of the parts produced so far.
     package var group: SnapshotManifest.Group {
         SnapshotManifest.Group(slots: slots, digest: digest, parts: parts)
     }
 
-    /// Whether the store holds just what a former group does.
+    /// Whether the store holds exactly the keys and versions of `former`, so that its parts can be reused.
     package func holdsTheSame(as former: SnapshotManifest.Group, at wall: WallTime) -> Bool {
         var (walk, sum) = (walk, UInt64(0))
         while !walk.isOver {

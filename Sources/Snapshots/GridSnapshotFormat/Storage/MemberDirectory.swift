@@ -3,13 +3,19 @@ package import GridIdentity
 package import GridLink
 import GridWire
 
-/// Where members leave their addresses beside the snapshots, so that a new one needs no other seeds.
+/// The addresses that members store beside the snapshots, so that a new member needs no other seeds.
+///
+/// The content of an entry `members/HASH`, where `HASH` is a hash of the address:
+///
+///     u64     time of writing, in Unix milliseconds
+///     cluster name, node, address
+///     u8      1 if the member is shutting down; otherwise absent
 package struct MemberDirectory: Sendable {
     /// A member that has registered lately.
     package struct Entry: Sendable {
         package let node: NodeID
         package let address: NodeAddress
-        /// Whether it was told to end, and will save a snapshot if all were.
+        /// Whether the member is shutting down, and will save a snapshot if all others are too.
         package let isEnding: Bool
     }
 
@@ -18,7 +24,7 @@ package struct MemberDirectory: Sendable {
     package static let endingRenewalInterval = Duration.seconds(1)
     private static let lifetime = renewalInterval * 3
     private static let endingLifetime = Duration.seconds(6)
-    /// After so long anybody removes the entry of a member that has crashed.
+    /// Any member removes an entry of this age, which a crashed member has left behind.
     private static let removalAge = Duration.seconds(600)
     private static let folder = "members/"
 

@@ -5,7 +5,7 @@ package protocol ObjectStore: Sendable, CustomStringConvertible {
     /// Creates or replaces an object, durably.
     func write(_ bytes: [UInt8], to name: String) throws(SnapshotError)
 
-    /// What an object has in `range`, or all of it; `nil` when it does not exist.
+    /// The bytes of an object in `range`, or all of them; `nil` when the object does not exist.
     func read(_ name: String, in range: Range<Int>?) throws(SnapshotError) -> [UInt8]?
 
     /// The objects whose names begin with `folder`, which ends with a slash; in any order.
@@ -17,7 +17,7 @@ package protocol ObjectStore: Sendable, CustomStringConvertible {
 
 /// An object of a listing.
 package struct ListedObject: Hashable, Sendable {
-    /// Without the folder.
+    /// The name without the folder.
     package let name: String
     package let byteCount: Int
 

@@ -1,10 +1,10 @@
 private import GridDeterminism
 
-/// The one rule for what is removed: a snapshot goes when a verified descendant has replaced it, or when the operator says so.
+/// Decides which snapshots to remove: those that a verified descendant has replaced, and those that the operator names.
 ///
 /// Any other snapshot with entries is *held*, up to a limit. What belongs to another cluster is never touched.
 package struct Retention: Sendable {
-    /// What there is to know of a snapshot; one with a damaged manifest has no entries, and the parts that are named after it.
+    /// A summary of one snapshot; if its manifest is damaged, it has no entry count and owns the parts that are named after it.
     private struct Item {
         let id: SnapshotID
         let isOwn: Bool
@@ -12,7 +12,7 @@ package struct Retention: Sendable {
         var parts: Set<String> = []
         var ancestry = SnapshotAncestry()
 
-        /// Itself and its ancestors.
+        /// The IDs of the snapshot and its ancestors.
         var line: Set<SnapshotID> { Set(ancestry.ancestors.map(\.id) + [id]) }
     }
 
@@ -114,9 +114,10 @@ package struct Retention: Sendable {
         return items.contains { $0.parts.contains(name) || $0.entryCount == nil && $0.id == id }
     }
 
-    /// The newest held snapshot and the largest others; those that another held one has replaced come last.
+    /// The held snapshots to keep: the newest, and then the largest; those that another held one has replaced rank last.
     ///
-    /// Relatives of `latest` count apart: partitions and crashes make many, which must not push out one that nobody has read.
+    /// Snapshots that share an ancestor with `latest` have a separate limit. Partitions and crashes produce many of them, and
+    /// they must not displace an unrelated snapshot that no cluster has restored.
     private func worthHolding(besides latest: Item, limit: Int) -> [SnapshotID] {
         let ids = held(besides: latest.id).filter { $0 < latest.id }
         return [true, false].flatMap { areRelatives in

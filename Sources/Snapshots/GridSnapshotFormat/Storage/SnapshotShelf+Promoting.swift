@@ -4,8 +4,8 @@ private import GridIdentity
 extension SnapshotShelf {
     /// Verifies a snapshot and saves it again as a clean one, which its cluster restores next.
     ///
-    /// It is refused while the cluster runs, whose next save would be the later one. A damaged snapshot is refused unless it
-    /// `skipsDamaged` objects; the copy then lacks them, and the original stays held.
+    /// The call throws while the cluster runs, because the cluster's next save would supersede the copy. It also throws for a
+    /// damaged snapshot, unless `skipsDamaged` is set; the copy then lacks the damaged objects, and the original stays held.
     ///
     /// - Returns: the new ID, and what is wrong with each object that is left out.
     package func promote(_ manifest: SnapshotManifest, skipsDamaged: Bool = false, at wall: WallTime)

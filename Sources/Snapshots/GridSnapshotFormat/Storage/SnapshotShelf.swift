@@ -4,16 +4,17 @@ private import GridWire
 
 /// The snapshots in one ``ObjectStore``, which several clusters may share.
 package struct SnapshotShelf: Sendable {
-    /// The names of the objects in each begin with the ID of a snapshot.
+    /// The folders of a location; the name of each object in them begins with the ID of a snapshot.
     enum Folder: String, CaseIterable {
-        /// A complete snapshot.
+        /// `manifests/ID`: the ``SnapshotManifest`` of a complete snapshot.
         case manifests = "manifests/"
-        /// Empty while no cluster has served since the snapshot.
+        /// `clean/ID`: a marker without an envelope, which exists and is empty while no cluster has served since the snapshot.
         case clean = "clean/"
         case ancestry = "ancestry/"
-        /// Entries; later snapshots may refer to them.
+        /// `parts/ID-MEMBER-RANGE-N`: entries, to which later snapshots may refer; `MEMBER` is the writer's position in member
+        /// order.
         case parts = "parts/"
-        /// What one member has written, until the manifest is there.
+        /// `shares/ID-MEMBER`: the manifest of one member's slots, which is removed when the snapshot is complete.
         case shares = "shares/"
         /// See ``FenceRecords``.
         case fences = "fences/"
@@ -23,7 +24,7 @@ package struct SnapshotShelf: Sendable {
         func name(_ object: some CustomStringConvertible) -> String { rawValue + object.description }
     }
 
-    /// How often an object is written that does not read back as it was.
+    /// How many times `put` writes an object before it gives up on reading the same bytes back.
     private static let attemptCount = 3
 
     package let store: any ObjectStore
@@ -47,7 +48,7 @@ package struct SnapshotShelf: Sendable {
         return manifest
     }
 
-    /// The latest snapshot with a sound manifest of a cluster that `isWanted`; `skip` hears of later, damaged ones.
+    /// The latest snapshot with an intact manifest whose cluster `isWanted`; later, damaged ones are reported to `skip`.
     package func latest(
         ofCluster isWanted: (String) -> Bool, skip: (SnapshotID, SnapshotError) -> Void = { _, _ in }
     ) throws(SnapshotError) -> SnapshotManifest? {
@@ -63,7 +64,7 @@ package struct SnapshotShelf: Sendable {
         return nil
     }
 
-    /// Adds the ancestry; a damaged one, of which `skip` hears, counts as empty.
+    /// Reads the ancestry of `manifest`; a damaged ancestry is reported to `skip`, and counts as empty.
     ///
     /// A snapshot of release 0.2.0 has none, and descends from all earlier ones.
     package func snapshot(of manifest: SnapshotManifest, skip: (SnapshotError) -> Void = { _ in })
@@ -85,7 +86,7 @@ package struct SnapshotShelf: Sendable {
         return snapshot
     }
 
-    /// The same by its ID; `nil` when the manifest is missing or damaged.
+    /// Reads a manifest and its ancestry; `nil` when the manifest is missing or damaged.
     package func snapshot(_ id: SnapshotID) throws(SnapshotError) -> Snapshot? {
         do {
             return try snapshot(of: manifest(id))
@@ -104,7 +105,7 @@ package struct SnapshotShelf: Sendable {
         return snapshot
     }
 
-    /// Gives `body` every entry of the sound blocks of a part; returns what is wrong with the rest.
+    /// Gives `body` every entry of the intact blocks of a part; returns the first problem with the rest.
     package func visit(_ part: SnapshotPart, _ body: EntryBlock.Visitor) throws(SnapshotError)
         -> SnapshotError?
     {
@@ -130,7 +131,7 @@ package struct SnapshotShelf: Sendable {
                 found.count == bytes.count && CRC32C.value(of: found.span) == CRC32C.value(of: bytes.span)
             if isSame || PlantedDefect.uncheckedPart.isPlanted { return }
         }
-        // The error says more than a failed removal would.
+        // A failed removal is ignored, because the error below is more useful.
         try? store.remove(name)
         throw SnapshotError(.unavailable, "\(name) does not read back from \(store) as it was written")
     }
@@ -147,7 +148,7 @@ package struct SnapshotShelf: Sendable {
         try store.read(Self.shareName(id, of: member), in: 0..<1) != nil
     }
 
-    /// What `member` has written, which is at `position` among the hosts.
+    /// Reads the share of `member`, which is at `position` in member order.
     package func share(_ id: SnapshotID, of member: NodeID, at position: Int) throws(SnapshotError)
         -> SnapshotManifest
     {
@@ -160,7 +161,7 @@ package struct SnapshotShelf: Sendable {
         return share
     }
 
-    /// Makes a snapshot exist, provided that its own parts still do.
+    /// Writes the ancestry and then the manifest, which completes the snapshot; throws if one of its own parts is missing.
     package func publish(_ snapshot: Snapshot) throws(SnapshotError) {
         let (present, ids) = (Set(try list(.parts)), Set(try ids()))
         func isLost(_ part: SnapshotPart) -> Bool { !present.contains(part.listing) }
@@ -174,10 +175,10 @@ package struct SnapshotShelf: Sendable {
         try put(manifest.sealed(as: .manifest), to: Folder.manifests.name(manifest.id))
     }
 
-    /// Notes that a cluster serves, which outdates its snapshots.
+    /// Removes the clean markers of a cluster that has begun to serve.
     ///
-    /// A removal works on a full disk, and a write in a bucket that denies removals. The cluster may have saved a clean
-    /// snapshot by the time that the listing arrives, so it is asked whether it `isServing`.
+    /// A removal works on a full disk. If the bucket denies removals, this writes one byte into the marker instead. The cluster
+    /// may have saved a new clean snapshot by the time that the listing arrives, so `isServing` is checked before each change.
     package func markAsOutdated(ofCluster cluster: String, if isServing: () -> Bool) throws(SnapshotError) {
         for id in try cleanIDs() where !PlantedDefect.foreverClean.isPlanted {
             let owner = try snapshot(id)?.manifest.clusterName

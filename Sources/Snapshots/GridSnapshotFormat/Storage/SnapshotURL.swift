@@ -5,7 +5,7 @@ package enum SnapshotURL: Hashable, Sendable {
     /// The prefix is empty, or ends with a slash.
     case bucket(String, prefix: String)
 
-    /// What is permitted, as it follows the word "expected".
+    /// The permitted forms, for an error message that continues after "expected".
     package static let expectation = "file:///absolute/folder or s3://bucket/prefix"
 
     package init?(_ text: String) {
