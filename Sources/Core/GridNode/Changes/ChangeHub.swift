@@ -3,27 +3,28 @@ package import GridDeterminism
 package import GridReplication
 package import GridVersioning
 
-/// Serves all watchers of one member with one question at a time, in bounded memory.
+/// Serves all watchers of one member with one query to the owners at a time, in bounded memory.
 ///
-/// Watchers that keep up share a position and its rounds. One that resumes, or whose buffer was full, has rounds from its own position
-/// until it has caught up. So a change is lost only when an owner's log no longer has it, and then the watcher is told of a gap.
+/// Watchers that keep up share one position, and the rounds that fetch from it. A watcher that resumes, or whose buffer was full,
+/// gets rounds from its own position until it has caught up. So a change is lost only when an owner's log no longer has it, and
+/// the watcher then gets a gap.
 ///
 ///     while let question = hub.nextQuestion(at: wall) { wake(hub.receive(ask(question))) }
 package struct ChangeHub: Sendable {
     package typealias Key = GenerationalTable<ChangeWatcher>.Key
 
     private struct Round: Sendable {
-        /// Empty in a shared round.
+        /// The watchers that this round lets catch up; empty in a shared round.
         let laggards: [Key]
-        /// In the order of the registrations.
+        /// The watchers whose interests this round registers, in the order of the registrations.
         let registered: [Key]
     }
 
-    /// After how long the owners are asked even without a nudge, which also finds those that are silent.
+    /// The hub asks the owners this often even without a nudge, which also detects silent owners.
     package static let heartbeat = Duration.seconds(1)
     private static let maximumByteCount = 32 << 20
     private static let renewalInterval = ChangeLog.interestLifetime / 5
-    /// A position that is further ahead of the clock is none that this cluster has given.
+    /// A position further ahead of the clock than this cannot come from this cluster.
     private static let greatestLead = Duration.seconds(60)
 
     /// How much memory the buffers take.
@@ -31,7 +32,7 @@ package struct ChangeHub: Sendable {
 
     private var watchers = GenerationalTable<ChangeWatcher>()
     private var topics = OrderedKeyMap<[Key]>()
-    /// The lengths and bits of all interests that there have been since the last renewal.
+    /// The union of the length bits and mask bits of all interests since the last renewal.
     private var (lengths, mask): (UInt64, UInt64) = (0, 0)
     private var ready: [Key] = []
     private var unregistered: [Key] = []
@@ -42,7 +43,7 @@ package struct ChangeHub: Sendable {
     /// Whether an owner has been silent since the last shared round that all answered.
     private var wasPartial = false
     private var owners: UInt64 = 0
-    /// Those who have got something since they waited.
+    /// The waiting watchers that have received something, and are to be woken.
     private var woken: [Key] = []
 
     package init() {}
@@ -79,10 +80,10 @@ package struct ChangeHub: Sendable {
     /// The position at which a watcher began; `nil` until the owners log its changes.
     package func start(of key: Key) -> Version? { watchers.read(key) { $0.start } ?? nil }
 
-    /// Whether an owner has no room for the interest of a watcher, which gets nothing any more.
+    /// Whether an owner had no room for the watcher's interest; such a watcher gets no more changes.
     package func isRefused(_ key: Key) -> Bool { watchers.read(key) { $0.phase == .refused } ?? false }
 
-    /// The next change of a watcher; without one, the watcher is among those that ``receive(_:)`` returns when it has one.
+    /// The watcher's next change; if there is none, ``receive(_:)`` returns the watcher as soon as it has one.
     package mutating func take(for key: Key) -> ChangeRecord? {
         let record = watchers.update(key) { watcher in
             let record = watcher.popFirst()
@@ -99,7 +100,7 @@ package struct ChangeHub: Sendable {
 
     // MARK: Rounds
 
-    /// An owner has more.
+    /// Records that an owner has new changes.
     package mutating func nudge() { isNudged = true }
 
     /// What to ask the owners now; `nil` while nothing is due or a question is open.
@@ -132,7 +133,7 @@ package struct ChangeHub: Sendable {
     package mutating func receive(_ page: ChangePage?) -> [Key] {
         guard let round = round.take() else { return [] }
         guard let page, exchange(&owners, with: page.owners) == page.owners else {
-            // An owner that is new knows no interest.
+            // The query failed or the owners have changed; register every interest again, because a new owner knows none.
             unregistered = watchers.keys
             for key in round.laggards { move(key, to: .ready) }
             isNudged = true
@@ -255,7 +256,7 @@ package struct ChangeHub: Sendable {
 }
 
 extension ChangePage {
-    /// Up to where a gap reaches.
+    /// The position up to which a gap in this page reaches.
     fileprivate var gapPosition: Version {
         isPartial ? Version(timestamp: askedAt, origin: .ofOpenGap) : present
     }
@@ -264,7 +265,8 @@ extension ChangePage {
 extension Version {
     /// Whether an owner was silent at this position.
     ///
-    /// Its clock may not have passed the position, so it may yet log changes before it. The gap is repeated when all have answered.
+    /// That owner's clock may be behind the position, so it may yet log changes before it. The hub therefore repeats the gap when
+    /// all owners have answered.
     fileprivate var isOpenGap: Bool { origin == .ofOpenGap }
 }
 

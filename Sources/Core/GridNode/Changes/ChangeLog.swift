@@ -6,7 +6,7 @@ import GridStore
 import GridVersioning
 private import Synchronization
 
-/// The latest changes that this node has made to keys that somebody watches; all threads share it.
+/// The latest changes that this node has made to watched keys; all threads share it.
 ///
 /// A record gets its position from the hybrid clock within the lock of the log. So once the clock has passed a stamp, the log is
 /// complete up to it, and the logs of all members merge into one order.
@@ -23,11 +23,11 @@ package final class ChangeLog: Sendable {
     }
 
     private struct State: Sendable {
-        /// From `first` on, each with the bits of the interests that it matches.
+        /// The records from index `first` on, each with the mask bits of the interests that it matches.
         var records: [(mask: UInt64, record: ChangeRecord)?] = []
         var first = 0
         var byteCount = 0
-        /// By the number of a bit: the position of the latest record, and of the latest one that was dropped.
+        /// For each mask bit: the position of the latest record, and of the latest dropped one.
         var latest = [HybridTimestamp](repeating: .zero, count: 64)
         var dropped = [HybridTimestamp](repeating: .zero, count: 64)
         var ownership = Ownership.none
@@ -50,9 +50,9 @@ package final class ChangeLog: Sendable {
     private let capacityInBytes: Int
     private let state = Locked(State())
     private let interests = FilteredTable<Interest>()
-    /// The lengths of all interests; zero while nobody watches.
+    /// The union of the length bits of all interests; zero while nothing is watched.
     private let lengths = Atomic<UInt64>(0)
-    /// Held while interests come or go.
+    /// Whether the log observes expiries and invalidations in the store; its lock also guards adding and removing interests.
     private let observesEnds = Locked(false)
 
     init(for audience: Audience, clock: HybridLogicalClock, origin: OriginTag, memoryLimitInBytes: Int) {
@@ -65,7 +65,7 @@ package final class ChangeLog: Sendable {
     /// About how much memory it takes.
     package var byteCount: Int { state.withLock { $0.byteCount } + 192 * interests.count }
 
-    /// From now on `observer` is called, on any thread, when a member has more for the watchers at this node.
+    /// Sets the observer that runs, on any thread, when an owner has new changes for this node's watchers.
     package func observeNudges(_ observer: @escaping @Sendable () -> Void) {
         state.withLock { $0.recipient = Recipient(nudge: observer) }
     }
@@ -74,7 +74,7 @@ package final class ChangeLog: Sendable {
 
     // MARK: Logging
 
-    /// Takes note of a change that was stamped here.
+    /// Logs a change that was stamped here, if its key is watched.
     func note(
         _ kind: ChangeKind, ofKey key: Span<UInt8>, in slot: KeySlot, _ version: Version,
         _ store: ShardedStore
@@ -82,18 +82,18 @@ package final class ChangeLog: Sendable {
         if lengths.load(ordering: .acquiring) != 0 { log(kind, ofKey: key, in: slot, version, store) }
     }
 
-    /// Changes of any key may not reach the watchers.
+    /// Logs a gap for all watchers, because they may miss changes of any key.
     func noteGap() {
         guard lengths.load(ordering: .acquiring) != 0, !PlantedDefect.silentGap.isPlanted else { return }
         append(mask: .max) { ChangeRecord(gapAt: $0) }
     }
 
-    /// A member that has gone takes its log along, and one that has come has been asked too late.
+    /// Logs a gap if the owners have changed: a departed owner's log is lost, and a new owner learns the interests too late.
     func ownershipChanged(to new: Ownership) {
         if !state.withLock({ exchange(&$0.ownership, with: new) }).hasSameHosts(as: new) { noteGap() }
     }
 
-    /// Stops logging for interests that nobody has renewed.
+    /// Stops logging for interests that have not been renewed.
     func expire(at wall: WallTime) {
         guard interests.count > 0 else { return }
         observesEnds.withLock { _ in

@@ -7,7 +7,7 @@ import GridReplication
 import GridVersioning
 import GridWire
 
-/// Asks all owners for their changes at once, answers such questions, and nudges whoever has asked when there is more.
+/// Fetches changes from all owners at once, answers such queries, and nudges the asking member when there are new changes.
 struct ChangeQueries: ~Copyable {
     typealias Key = GenerationalTable<Query>.Key
 
@@ -53,7 +53,7 @@ struct ChangeQueries: ~Copyable {
     )
         throws(OperationFailure)
     {
-        // In this order: a change of the owners after the stamp leaves a gap in the logs after it.
+        // Read the clock before the owners, so that a later change of owners logs its gap after this timestamp.
         var page = ChangePage(askedAt: replica.clock.stamp(at: now.wall))
         let ownership = replica.ownership
         let hosts = ownership.hosts
@@ -109,7 +109,7 @@ struct ChangeQueries: ~Copyable {
         advance(key, isOverdue: false, &barrier, over: &rpc, at: now)
     }
 
-    /// An owner cannot answer.
+    /// Records that an owner cannot answer.
     mutating func fail(
         _ node: UInt16, for key: Key, _ barrier: inout VisibilityBarrier, over rpc: inout PeerRPC,
         at now: Moment
@@ -118,7 +118,7 @@ struct ChangeQueries: ~Copyable {
         advance(key, isOverdue: false, &barrier, over: &rpc, at: now)
     }
 
-    /// Answers a peer; with nothing if the clock here cannot pass its question.
+    /// Answers a peer's query; the answer is empty if this node's clock has not reached the query's timestamp.
     mutating func serve(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
@@ -170,7 +170,8 @@ struct ChangeQueries: ~Copyable {
         var findings = ClusterQueryResults()
         findings.changes = query.page
         let answer = CompletedQuery(clusterQuery: query.id, result: .success(findings))
-        // A watcher reads after its start, after a change and after a gap. Only an uneventful shared round need not wait.
+        // A watcher may read a key after its start, a change or a gap, so such an answer waits at the visibility barrier. Only a
+        // shared round without any of those skips it.
         let page = query.page
         guard question.listens, question.registrations.isEmpty, page.records.isEmpty, page.droppedMask == 0,
             !page.isPartial

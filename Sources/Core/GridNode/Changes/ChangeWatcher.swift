@@ -17,7 +17,7 @@ package struct ChangeFilter: Hashable, Sendable {
         interest = ChangeInterest(bytes.span, isPrefix: isPrefix)
     }
 
-    /// A prefix does not reach into another key space, and does not match the escape sequence of a name.
+    /// Whether a stored key matches; a prefix matches neither keys of another database nor the escape sequence of a name.
     func matches(_ stored: [UInt8]) -> Bool {
         guard isPrefix else { return stored == bytes }
         return stored.starts(with: bytes)
@@ -44,15 +44,15 @@ package struct ChangeWatcher: Sendable {
 
     let filter: ChangeFilter
     var phase = Phase.ready
-    /// Up to where it has got all changes; `nil` before its first round, if it begins at the present.
+    /// The position up to which it has all changes; `nil` before its first round, if it begins at the present.
     var cursor: Version?
     /// The position that it began at, once the owners log its changes.
     var start: Version?
     /// The position that it asked to begin at.
     let token: Version?
-    /// Whether its consumer has asked in vain.
+    /// Whether its consumer is waiting for a change.
     var isWaiting = true
-    /// From `first` on.
+    /// The buffered changes, from index `first` on.
     private var buffer: [ChangeRecord?] = []
     private var first = 0
 
@@ -64,7 +64,7 @@ package struct ChangeWatcher: Sendable {
 
     var bufferedCount: Int { buffer.count - first }
 
-    /// Returns by how many bytes the buffer has grown; gaps in a row become one.
+    /// Buffers a record, and returns by how many bytes the buffer has grown; consecutive gaps become one.
     mutating func append(_ record: ChangeRecord) -> Int {
         cursor = record.position
         guard record.kind == .gap, bufferedCount > 0, buffer.last??.kind == .gap else {

@@ -5,10 +5,10 @@ import GridVersioning
 
 /// The record that the latest loads of a key have failed.
 ///
-/// It is stored as a lease whose holder is the count. A release that does not know such records sees a holder that is no member,
-/// and takes over within two seconds.
+/// It is stored as a lease whose holder field has the count, and whose end is that of the backoff. A release without such records
+/// sees the lease of an unknown member, and takes it over within two seconds.
 package struct FailedLoads: Hashable, Sendable {
-    /// Where counting stops; the tag of one member in 2^28 is mistaken for a count, and its leases are then not waited for.
+    /// The highest count; the origin tag of one member in 2^28 looks like a count, and others then do not wait for its leases.
     private static let maximumCount = 16
 
     package let count: Int
@@ -32,9 +32,9 @@ extension FoundEntry {
     /// The lease in its label, which may have ended, or be a record of ``FailedLoads``.
     var heldLease: ItemMark.Lease? { parsedLabel?.mark?.heldLease }
 
-    /// `nil` while the key is loaded again.
+    /// The record of failed loads; `nil` if there is none, or a new load has replaced it with its lease.
     package var failedLoads: FailedLoads? { heldLease.flatMap { FailedLoads($0) } }
 
-    /// Whether the latest load has failed; of a stale value that is also known while the next one runs.
+    /// Whether the latest load has failed; while the next one runs, the stale flag of a stale value still says so.
     package var hasFailedLoad: Bool { failedLoads != nil || heldLease != nil && itemMark.isStale }
 }

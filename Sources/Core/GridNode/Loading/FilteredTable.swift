@@ -2,7 +2,7 @@ import GridCollections
 import GridIdentity
 private import Synchronization
 
-/// Values by a 64-bit hash, for tables that every write consults: most hashes that are not there are told without the lock.
+/// A table by 64-bit hash for lookups on every write; a lock-free filter answers for most hashes that are absent.
 final class FilteredTable<Value: Sendable>: Sendable {
     private struct State: Sendable {
         var values = OrderedKeyMap<(hash: UInt64, value: Value)>()
@@ -16,7 +16,7 @@ final class FilteredTable<Value: Sendable>: Sendable {
 
     var count: Int { @inline(__always) get { total.load(ordering: .sequentiallyConsistent) } }
 
-    /// In the order in which they were added.
+    /// All values, in the order in which they were added.
     var values: [Value] { state.withLock { $0.values.elements.map(\.value.value) } }
 
     subscript(hash: UInt64) -> Value? {

@@ -1,20 +1,20 @@
 package import GridStore
 
-/// Those at this node who wait for a load to end; all threads share it.
+/// The callers at this node that wait for a load to end; all threads share it.
 ///
-/// An owner hears of every change of the key. Any other node asks the primary for news with its next claim.
+/// An owner sees every change of the key. Any other node asks the primary for an invalidation with its next claim.
 package final class KeyWaits: Sendable {
     /// Why a waiter is woken.
     package enum Cause: Hashable, Sendable {
         /// The key has changed, or one of the waiter's tags was invalidated.
         case change
-        /// The slots were placed anew: the holder of the lease may be gone, or the primary another one.
+        /// The placement has changed, so the lease's holder may be gone, or the key may have a new primary.
         case placement
-        /// News from a primary is missing, so the key may have changed.
+        /// An invalidation message from a primary was lost, so the key may have changed.
         case doubt
     }
 
-    /// Ends with ``KeyWaits/remove(_:)``.
+    /// A registered waiter; pass it to ``KeyWaits/remove(_:)`` to remove it.
     package final class Wait: Sendable {
         fileprivate let hash: UInt64
         fileprivate let tags: [TagID]
@@ -32,7 +32,7 @@ package final class KeyWaits: Sendable {
 
     init(for audience: Audience) { self.audience = audience }
 
-    /// From now on `wake` is called, on any thread; it must not change anything itself.
+    /// Registers `wake`, which runs on any thread, and must not make changes itself.
     package func add(for key: [UInt8], tags: [TagID], wake: @escaping @Sendable (Cause) -> Void) -> Wait {
         let wait = Wait(hash: NearCache.hash(of: key.span), tags: tags, wake: wake)
         audience.join()
@@ -54,7 +54,7 @@ package final class KeyWaits: Sendable {
         if _slowPath(waits.count > 0) { noteChange(of: NearCache.hash(of: key)) }
     }
 
-    /// The key with this hash has changed.
+    /// Wakes the waiters of the key with this hash.
     func noteChange(of hash: UInt64) {
         for wait in waits[hash] ?? [] { wait.wake(.change) }
     }

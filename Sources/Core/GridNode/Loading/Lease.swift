@@ -4,14 +4,14 @@ package import GridReplication
 package import GridStore
 package import GridVersioning
 
-/// The turn to load one key; each of its updates is applied only over the version that it knows.
+/// The right to load one key; each of its updates is conditional on the last version that it knows.
 ///
 /// A renewal, a takeover and the record of a failure give the entry a new version, but keep its ``token``. Any write, edit or
-/// delete ends the token, so a holder that finds it may go on from that version; see ``follow(_:at:)``.
+/// delete removes the token, so a holder that still finds it may retry against that version; see ``follow(_:at:)``.
 package struct Lease: Sendable {
     package let key: [UInt8]
     package var version: Version
-    /// What the result is stored with.
+    /// The label to store the result with.
     package var label: EntryLabel
     /// The value that is kept under the lease.
     package private(set) var replaced: FoundEntry?
@@ -37,7 +37,7 @@ package struct Lease: Sendable {
         (self.failureCount, self.mark, self.replica) = (failureCount, mark, replica)
     }
 
-    /// Goes on from `entry` if no more has happened to the key than to its lease; returns whether that is so.
+    /// Adopts the version of `entry` if it still has this lease's token, so only the lease has changed; returns whether it has.
     package mutating func follow(_ entry: FoundEntry?, at wall: WallTime) -> Bool {
         guard let entry, case .item(let found) = entry.parsedLabel?.mark, found.writeStamp == token,
             let lease = found.lease
@@ -61,19 +61,19 @@ package struct Lease: Sendable {
         return update
     }
 
-    /// Stores that the origin has no value, which is believed until `end`.
+    /// Stores that the origin has no value, which loaders accept until `end`.
     package func fill(withAbsenceUntil end: WallTime) -> EntryUpdate {
         var marked = EntryLabel(tags: label.tags, basis: label.basis)
         marked.mark = .absence(end: end)
         return EntryUpdate(leasing: key, if: condition, nil, behind: marked)
     }
 
-    /// Passes the turn on, and records that the load has failed.
+    /// Releases the lease, and records that the load has failed.
     package func failure(retryAt: WallTime) -> EntryUpdate {
         marking(FailedLoads(count: failureCount + 1, retryAt: retryAt).lease)
     }
 
-    /// Passes the turn on, and leaves what was there.
+    /// Releases the lease, and restores the value that it has replaced, if any.
     package var release: EntryUpdate {
         guard let replaced else {
             var update = EntryUpdate(key: key, condition: condition, value: .delete)

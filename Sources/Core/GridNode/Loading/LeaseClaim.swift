@@ -5,7 +5,7 @@ package import GridReplication
 package import GridStore
 import GridVersioning
 
-/// Gets the value of a key, or the turn to load it.
+/// The state machine that gets either the value of a key or the lease to load it.
 ///
 /// A lease is an entry: one without a value, or the stale value with a mark in its label. So the primary orders it like any change,
 /// and it is replicated and handed off. Any change of the key ends it; see ``Lease``.
@@ -19,7 +19,7 @@ import GridVersioning
 /// Source: Nishtala et al., "Scaling Memcache at Facebook" (NSDI 2013), section 3.2.1.
 package struct LeaseClaim: Sendable {
     package enum Step: Sendable {
-        /// Have this decided, and pass the answer to ``LeaseClaim/receive(_:isRepeated:at:accepting:)``.
+        /// Execute this update, and pass the answer to ``LeaseClaim/receive(_:isRepeated:at:accepting:)``.
         case send(EntryUpdate)
         case found(FoundEntry)
         case granted(Lease)
@@ -28,17 +28,17 @@ package struct LeaseClaim: Sendable {
         case failed(OperationFailure)
     }
 
-    /// After how long a waiter looks again in any case, because news can be lost.
+    /// After this long a waiter checks the key again in any case, because invalidations can be lost.
     package static let longestWait = Duration.seconds(2)
-    /// How long a holder that is no member here is taken to have joined just now.
+    /// How long the lease of an unknown member is respected, because that member may have just joined.
     private static let joiningTime = Duration.seconds(2)
     private static let maximumAttemptCount = 8
 
-    /// What the result is to be stored with.
+    /// The label to store the result with.
     package let label: EntryLabel
     /// How long the lease lasts that the next step asks for.
     package var duration: Duration
-    /// Whether a value that stays under the lease keeps its ``ItemMark``, or gets one; every member must know those.
+    /// Whether a value that stays under the lease keeps its ``ItemMark``, or gets one; every member must support item marks.
     package var marksItem = false
     /// Whether a takeover keeps the ``Lease/token``, so that the load which is taken over may still be stored.
     package var keepsToken = false
@@ -132,7 +132,7 @@ package struct LeaseClaim: Sendable {
         return .send(update)
     }
 
-    /// For how long somebody still holds a lease on `entry`; `nil` when nobody does.
+    /// The remaining time of the lease on `entry`; `nil` when no member holds one.
     package static func remainingLease(of entry: FoundEntry, at wall: WallTime, among ownership: Ownership)
         -> Duration?
     {
@@ -146,16 +146,16 @@ package struct LeaseClaim: Sendable {
 }
 
 extension FoundEntry {
-    /// What an entry is to a loader.
+    /// The state of an entry as a loader sees it.
     package enum Standing: Hashable, Sendable {
         case fresh
-        /// It expired so long ago, and is still kept.
+        /// The value expired this long ago, and is within its stale window.
         case stale(for: Duration)
-        /// The origin had no value a short while ago.
+        /// The entry is a cached absence that has not ended yet.
         case absent
-        /// The origin had no value at the last load, which only those believe who have waited for it.
+        /// The entry is a cached absence that has ended; only callers that waited for that load accept it.
         case wasAbsent
-        /// It says nothing about the value.
+        /// The entry has neither a usable value nor a cached absence.
         case nothing
 
         package var hasValue: Bool {

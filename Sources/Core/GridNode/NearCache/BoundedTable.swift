@@ -2,12 +2,13 @@ import GridCollections
 import GridStore
 import Synchronization
 
-/// Values by a 64-bit hash, within a limit in bytes; all threads share it.
+/// A table of values by 64-bit hash, with a memory limit in bytes; all threads share it.
 ///
-/// It admits as the store does: everything while there is room, and then only keys that come a second time while a
-/// ``GridStore/GhostTable`` remembers the first. So a scan displaces next to nothing. A CLOCK hand makes the room.
+/// It admits every key while there is room. After that it admits only a key that comes a second time while a
+/// ``GridStore/GhostTable`` remembers the first, so a scan displaces almost nothing. It evicts with a CLOCK hand. Unlike the
+/// store it has no probation queue, because even a near copy that is never read again costs its owner an invalidation.
 ///
-/// What leaves the table is handed to the caller, so that it is released outside of the locks.
+/// Removed values are returned to the caller, so that they are released outside of the locks.
 final class BoundedTable<Value: Sendable>: Sendable {
     typealias Element = ClockRing<Value>.Element
 
@@ -18,7 +19,7 @@ final class BoundedTable<Value: Sendable>: Sendable {
 
     static var segmentCount: Int { 16 }
 
-    /// What an element takes of the table, which is half empty on average.
+    /// The table's own memory per element, given that it is half empty on average.
     private static var elementByteCount: Int { 2 * MemoryLayout<Element>.stride }
 
     private let segments: InlineArray<16, Locked<Segment>>
@@ -38,7 +39,7 @@ final class BoundedTable<Value: Sendable>: Sendable {
 
     private var limitInBytes: Int { limit.load(ordering: .relaxed) }
 
-    /// The most that one value may take; so much is also kept free for values that are admitted before their size is known.
+    /// The size limit of one value; this much is also kept free for values that are admitted before their size is known.
     var maximumValueByteCount: Int { min(limitInBytes / Self.segmentCount, Int(Int32.max)) }
 
     /// Changes the limit, and returns what does not fit any more.
@@ -55,7 +56,7 @@ final class BoundedTable<Value: Sendable>: Sendable {
         return evicted
     }
 
-    /// What `body` makes of the value of a hash, within the lock; the value counts as used unless that is `nil`.
+    /// Calls `body` under the lock with the value of a hash, and marks the value as used unless `body` returns `nil`.
     @inline(__always)
     func use<Result: Sendable>(_ hash: UInt64, _ body: (inout Value) -> Result?) -> Result? {
         withSegment(of: hash) { segment in
@@ -64,12 +65,12 @@ final class BoundedTable<Value: Sendable>: Sendable {
         }
     }
 
-    /// Whether a value of this hash is worth its place; notes the attempt if it is not.
+    /// Whether to admit a value of this hash; a refused hash is remembered in the ghost table.
     func admits(_ hash: UInt64) -> Bool {
         if byteCount < limitInBytes - maximumValueByteCount, count < maximumCount { return true }
         return withSegment(of: hash) { segment in
             if segment.ring.index(of: hash) != nil || segment.ghosts.recall(hash) { return true }
-            // About as many keys as the segment holds.
+            // Size the ghost table for about as many keys as the segment holds.
             let ghostCount = max(4, segment.ring.capacity / 2)
             if segment.ghosts.byteCount != ghostCount { segment.ghosts.resize(to: ghostCount) }
             segment.ghosts.remember(hash)
@@ -113,7 +114,7 @@ final class BoundedTable<Value: Sendable>: Sendable {
         }
     }
 
-    /// Removes what was not used in one segment since the last such call, or all of it.
+    /// Empties one segment or, with `keepingUsed`, removes the values that were not used since the last such call.
     func removeAll(inSegment index: Int, keepingUsed: Bool) {
         for element in segments[index].withLock({ $0.ring.removeAll(keepingUsed: keepingUsed) }) {
             _ = uncount(element)

@@ -4,11 +4,11 @@ import GridDeterminism
 ///
 /// Elements lie in the table itself, found by linear probing, so a lookup mostly reads one cache line.
 struct ClockRing<Value: Sendable>: Sendable {
-    /// Only the value is optional, so that probing copies no reference.
+    /// One place of the table; only the value is optional, so that probing copies no reference.
     struct Element: Sendable {
         var hash: UInt64 = 0
         var value: Value?
-        /// What it counts against the limit; zero in a free place.
+        /// The bytes that the element counts against the limit; zero in a free place.
         var byteCount: UInt32 = 0
         var isUsed = false
     }
@@ -29,7 +29,7 @@ struct ClockRing<Value: Sendable>: Sendable {
     func index(of hash: UInt64) -> Int? {
         guard !places.isEmpty else { return nil }
         var index = home(of: hash)
-        // A quarter of the places is free.
+        // The loop ends, because at least a quarter of the places is free.
         while isTaken(index) {
             if places[index].hash == hash { return index }
             index = next(after: index)
@@ -39,7 +39,7 @@ struct ClockRing<Value: Sendable>: Sendable {
 
     func value(at index: Int) -> Value? { places[index].value }
 
-    /// What `body` makes of a value that ``index(of:)`` has found; the value counts as used unless that is `nil`.
+    /// Calls `body` with a value that ``index(of:)`` has found, and marks it as used unless `body` returns `nil`.
     @inline(__always)
     mutating func use<Result>(at index: Int, _ body: (inout Value) -> Result?) -> Result? {
         guard var value = places[index].value.take() else { return nil }
@@ -60,7 +60,7 @@ struct ClockRing<Value: Sendable>: Sendable {
     mutating func remove(at index: Int) -> Element {
         let removed = exchange(&places[index], with: Element())
         count -= 1
-        // The elements that follow close the gap, unless they would come before their home.
+        // Backward-shift deletion: later elements move into the gap, unless that would put them before their home.
         var (gap, index) = (index, next(after: index))
         while isTaken(index) {
             if distance(from: home(of: places[index].hash), to: index) >= distance(from: gap, to: index) {

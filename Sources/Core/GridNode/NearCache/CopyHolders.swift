@@ -5,12 +5,12 @@ import GridStore
 import GridVersioning
 private import Synchronization
 
-/// Which members are to be told when a key of this node changes or leaves the store: they keep a copy, or wait for a load.
+/// Tracks the members to notify when a key changes or leaves the store: those that keep a near copy or wait for a load.
 ///
-/// A member is told once, and is forgotten then. It is also told when its key has to make room in the table, so no copy goes untracked.
-/// News is first noted here, which may happen within the lock of a shard, and then taken to the outboxes.
+/// A member gets one invalidation, and is then forgotten. It also gets one when the table evicts the key, so no copy goes
+/// untracked. Invalidations are first queued here, which may happen under a shard's lock, and are later moved to the outboxes.
 final class CopyHolders: Sendable {
-    /// Members by the numbers of their outboxes; members whose numbers are 64 apart share a bit, and each other's news.
+    /// A set of members by outbox number; members whose numbers are 64 apart share a bit, and get each other's invalidations.
     struct Members: OptionSet, Sendable {
         let rawValue: UInt64
 
@@ -19,7 +19,7 @@ final class CopyHolders: Sendable {
         init(_ outbox: Outbox) { rawValue = 1 << UInt64(outbox.number % 64) }
     }
 
-    /// News that has yet to be put into outboxes.
+    /// An invalidation that has yet to be put into outboxes.
     struct Notice: Sendable {
         let hash: UInt64
         let members: Members
@@ -29,20 +29,20 @@ final class CopyHolders: Sendable {
 
     private struct Notices: Sendable {
         var waiting: [Notice] = []
-        /// Whether some changes will not be told, which every member then sees as a gap.
+        /// Whether some invalidations will not be sent; every member then sees a gap in the message numbers.
         var isInterrupted = false
     }
 
     private static let maximumWaiterCount = 65_536
     private static let maximumNoticeCount = 65_536
-    /// Longer than any waiter waits.
+    /// How long a waiter stays registered, which is longer than any waiter waits.
     private static let waiterMemory = Duration.seconds(20)
 
     private let copies: BoundedTable<Members>
     private let waiters = FilteredTable<(members: Members, endsAt: WallTime)>()
     private let notices = Locked(Notices())
     private let hasNotices = Atomic(false)
-    /// Whether anybody ever kept a copy: many clusters have none, and a write then pays for one look.
+    /// Whether any member has ever kept a copy; in many clusters none has, and a write then checks only this flag.
     private let isUsed = Atomic(false)
     private let firstUse = Locked(())
     /// Held while notices are on their way into the outboxes, so that a later call of `send` finds them there.
@@ -57,12 +57,14 @@ final class CopyHolders: Sendable {
 
     var byteCount: Int { copies.byteCount }
 
-    /// A key takes a seventh of what the smallest copy takes, so all copies of default size can be tracked.
+    /// Limits the table to 1/128 of the memory limit.
+    ///
+    /// A key here takes a seventh of the smallest near copy, so the table can track a full near cache of the default size.
     func follow(memoryLimitInBytes: Int) { note(untracked: copies.setLimit(memoryLimitInBytes / 128)) }
 
     // MARK: Adding
 
-    /// Somebody is about to get an answer from `store`, and will keep it.
+    /// Registers a member that is about to get an answer from `store`, and will keep it as a near copy.
     func add(_ holder: Outbox, ofKey key: Span<UInt8>, in store: ShardedStore) {
         if !isUsed.load(ordering: .acquiring) { watch(store) }
         let (hash, added) = (NearCache.hash(of: key), Members(holder))
@@ -75,7 +77,7 @@ final class CopyHolders: Sendable {
         note(untracked: Array(removed.dropFirst(isReplaced ? 1 : 0)))
     }
 
-    /// A member waits for a load of the key; unlike one with a copy, it is not displaced by other keys.
+    /// Registers a member that waits for a load of the key; unlike the holder of a copy, it is not evicted for other keys.
     func addWaiter(_ holder: Outbox, for hash: UInt64, at wall: WallTime) {
         guard waiters.count < Self.maximumWaiterCount else { return }
         waiters.update(hash) { $0 = (Members(holder).union($0?.members ?? []), wall + Self.waiterMemory) }
@@ -98,9 +100,9 @@ final class CopyHolders: Sendable {
         }
     }
 
-    // MARK: Telling
+    // MARK: Invalidating
 
-    /// A key has come to a version in the store.
+    /// Queues invalidations for a key that has a new version in the store.
     @inline(__always)
     func noteChange(ofKey key: Span<UInt8>, to version: Version) {
         if _slowPath(mayHaveAny) { noteChange(of: NearCache.hash(of: key), to: version) }
@@ -113,7 +115,7 @@ final class CopyHolders: Sendable {
         if !members.isEmpty { note(Notice(hash: hash, members: members, version: version)) }
     }
 
-    /// This node will not hear of all changes any more, because it has given up slots.
+    /// Signals a gap to all holders, because this node has given up slots and will no longer see their changes.
     func interrupt() {
         guard isUsed.load(ordering: .sequentiallyConsistent) else { return }
         notices.withLock { $0.isInterrupted = true }
@@ -122,7 +124,7 @@ final class CopyHolders: Sendable {
 
     var hasInvalidations: Bool { @inline(__always) get { hasNotices.load(ordering: .acquiring) } }
 
-    /// Puts what has been noted into outboxes; `stamp` gives the version for a key that has not changed.
+    /// Moves the queued invalidations into outboxes; `stamp` gives the version for a key that has not changed.
     ///
     /// - Returns: the outboxes whose flusher must be woken, or they never send anything again.
     func send(to outboxes: @autoclosure () -> [Outbox?], stamp: () -> Version) -> [Outbox] {
@@ -133,7 +135,7 @@ final class CopyHolders: Sendable {
         hasNotices.store(false, ordering: .sequentiallyConsistent)
         let taken = notices.withLock { exchange(&$0, with: Notices()) }
         var woken: [Outbox] = []
-        // Looked up only now, so that every member of a notice is among them.
+        // The outboxes are read after the notices, so that they include every member that a notice names.
         for case let outbox? in outboxes() {
             var isWoken = taken.isInterrupted && outbox.interruptInvalidations() == .wakesFlusher
             for notice in taken.waiting where notice.members.contains(Members(outbox)) {

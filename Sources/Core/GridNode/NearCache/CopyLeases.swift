@@ -6,7 +6,7 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// The messages about near copies on one data plane: it renews leases, grants those of others, and applies news.
+/// One data plane's part in near caching: it renews leases, grants those of other members, and applies invalidations.
 struct CopyLeases: ~Copyable {
     private struct Renewal: Sendable {
         let source: CopySource
@@ -14,7 +14,7 @@ struct CopyLeases: ~Copyable {
         var usedAt: Instant
     }
 
-    /// After how long without a read a lease is left to end.
+    /// After this long without a read, the holder stops renewing a lease.
     private static let idleTime = Duration.seconds(300)
 
     private(set) var nextDeadline = Instant.distantFuture
@@ -30,7 +30,7 @@ struct CopyLeases: ~Copyable {
 
     private var lifetime: Duration { replica.nearCache.settings.lifetime }
 
-    /// One renewal may be lost or late without a lapse; a lease is a round trip old when it arrives.
+    /// The time between renewals, which lets one be lost or late; a lease is already a round trip old when it arrives.
     private func interval(over rpc: borrowing PeerRPC) -> Duration {
         let roundTrip = rpc.proximity.hasFarMembers ? rpc.proximity.longestRoundTrip : .zero
         return max((lifetime - roundTrip) / 3, lifetime / 10, .milliseconds(10))
@@ -38,7 +38,7 @@ struct CopyLeases: ~Copyable {
 
     // MARK: As the holder of copies
 
-    /// Takes up the renewals with a member, which this plane has claimed.
+    /// Starts to renew the lease with a member; this plane must have claimed the renewal.
     mutating func begin(with node: UInt16, in ownership: Ownership, over rpc: inout PeerRPC, at now: Moment) {
         guard rpc.member(node, of: ownership, supports: .copyLeases) else { return }
         let renewal = Renewal(
@@ -71,7 +71,7 @@ struct CopyLeases: ~Copyable {
         }
     }
 
-    /// Keys have changed of which this node keeps copies, or for which somebody here waits.
+    /// Applies an owner's invalidations of keys that this node has copies of, or waits for.
     func serveInvalidations(_ reader: inout WireReader, from sender: NodeID?, at now: Instant)
         throws(WireError)
     {
@@ -89,7 +89,7 @@ struct CopyLeases: ~Copyable {
         }
     }
 
-    /// A write of concern `all` waits until no copy of its keys serves here.
+    /// Drops the copies of the keys of a write of concern `all`, which waits for the reply.
     func serveRecall(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     )

@@ -3,11 +3,11 @@ import GridDeterminism
 import GridReplication
 import Synchronization
 
-/// One other member as the source of near copies, while the slots stay where they are: whether its news demonstrably arrives.
+/// The lease on all near copies from one other member, for one placement; it proves that the member's invalidations arrive.
 ///
-/// This node asks the member to renew a lease, and the member's next message of news repeats the lease's end. If no message is missing
-/// before it, every change from before the request has been told, and copies serve until that end. A missing message begins a new
-/// generation, in which no earlier copy serves.
+/// This node asks the member to renew the lease, and the member's next invalidation message repeats the lease's end. If no
+/// earlier message is missing, this node knows of every change from before its request, and serves the copies until that end. A
+/// missing message begins a new generation, in which no earlier copy is served.
 ///
 /// A lease ends when either clock says so: the wall clock can be set back, and the monotonic one stops with a suspended machine.
 final class CopySource: Sendable {
@@ -28,7 +28,7 @@ final class CopySource: Sendable {
     private let isUsed = Atomic(false)
     private let isRenewed = Atomic(false)
 
-    /// When the lease ends by the wall clock; ask before ``generation(at:)``, which a gap changes first.
+    /// When the lease ends by the wall clock; read it before ``generation(at:)``, because a gap changes the generation first.
     @inline(__always)
     var wallEnd: WallTime {
         PlantedDefect.endlessCopyLease.isPlanted
@@ -39,15 +39,15 @@ final class CopySource: Sendable {
     @inline(__always)
     func generation(at now: Instant) -> UInt32? {
         if !isUsed.load(ordering: .relaxed) { isUsed.store(true, ordering: .relaxed) }
-        // The end first: a gap is noted before the end that comes with it.
+        // Read the end first: `receive` advances the generation before it stores the end from the same message.
         let end = leaseEnd.load(ordering: .acquiring)
         guard now.nanoseconds < end || PlantedDefect.endlessCopyLease.isPlanted && end > 0 else { return nil }
         return generationNumber.load(ordering: .acquiring)
     }
 
-    /// Takes a message whose news has been applied; returns whether one is missing since the last.
+    /// Processes a message whose invalidations have been applied; returns whether a message is missing before it.
     ///
-    /// Only a lease that was asked for here counts, and from when it was: the message may have waited out a suspend.
+    /// The lease counts from the time of this node's request, not of the message, which may have waited through a suspend.
     func receive(_ message: InvalidationMessage, at now: Instant) -> Bool {
         guard let position = message.position else { return false }
         return state.withLock { state in
@@ -65,7 +65,7 @@ final class CopySource: Sendable {
         }
     }
 
-    /// No copy serves any more, because the slots are placed anew.
+    /// Ends the lease for good, because the placement has changed.
     func close() {
         state.withLock { state in
             state.isClosed = true
@@ -82,7 +82,7 @@ final class CopySource: Sendable {
         !isRenewed.load(ordering: .relaxed) && !isRenewed.exchange(true, ordering: .relaxed)
     }
 
-    /// The member is about to be asked for a lease until `end`.
+    /// Records that this node is about to ask the member for a lease until `end`.
     func noteRequest(until end: Moment) {
         state.withLock { state in
             if state.requests.count == Self.maximumRequestCount { state.requests.removeFirst() }

@@ -1,7 +1,7 @@
 package import GridStore
 package import GridVersioning
 
-/// Values as the app uses them, each beside the version of the entry that it was decoded from.
+/// A cache of decoded values, each with the version of the entry that it was decoded from.
 ///
 /// Nothing is invalidated here. A read finds the entry first, in the store or the near cache, and takes the decoded value only if
 /// the versions are the same.
@@ -9,7 +9,7 @@ package final class DecodedValues: Sendable {
     package struct Value: Sendable {
         package let object: any AnyObject & Sendable
         package let version: Version
-        /// Tells apart the ways to decode one entry.
+        /// Identifies the decoder, since one entry can be decoded in several ways.
         package let decoder: UInt64
 
         package init(_ object: any AnyObject & Sendable, version: Version, decoder: UInt64) {
@@ -21,7 +21,7 @@ package final class DecodedValues: Sendable {
 
     private let store: ShardedStore
     private let chosenLimitInBytes: Int?
-    /// By the store's hash of the key, which is keyed with a secret.
+    /// Indexed by the store's hash of the key, which is keyed with a secret.
     private let values: BoundedTable<Value>
 
     init(limitInBytes: Int?, beside store: ShardedStore) {
@@ -33,12 +33,12 @@ package final class DecodedValues: Sendable {
 
     package var isEnabled: Bool { chosenLimitInBytes != 0 }
 
-    /// How much memory the values take, as their keepers have estimated it.
+    /// How much memory the values take, as the callers of `keep` have estimated it.
     package var byteCount: Int { values.byteCount }
 
     package func value(of fingerprint: KeyFingerprint) -> Value? { values.use(fingerprint.hash) { $0 } }
 
-    /// Whether a value of this size is worth keeping; notes the attempt if it is not.
+    /// Whether to admit a value of this size; a key that is refused for lack of room is remembered for its next attempt.
     package func admits(_ fingerprint: KeyFingerprint, byteCount: Int) -> Bool {
         byteCount <= values.maximumValueByteCount && values.admits(fingerprint.hash)
     }
@@ -48,7 +48,7 @@ package final class DecodedValues: Sendable {
         values.put(fingerprint.hash, byteCount: byteCount) { _ in value }
     }
 
-    /// Gives the memory of those values in one segment back that were not read since the last such call.
+    /// Frees the values of one segment that were not read since the last such call.
     func removeAll(unusedInSegment index: Int) { values.removeAll(inSegment: index, keepingUsed: true) }
 
     func followMemoryLimit() {

@@ -7,9 +7,9 @@ private import Synchronization
 
 /// The near cache: copies of keys that this node reads and does not own.
 ///
-/// A copy serves until its owner tells that the key has changed, and only while that ``CopySource`` shows that such news arrives. News
-/// can overtake the answer that it makes out of date. So a read reserves the key's place before it is sent, news removes the
-/// reservation, and an answer is kept only in the place that was reserved for it.
+/// A copy is served until its owner invalidates it, and only while its ``CopySource`` proves that invalidations arrive. An
+/// invalidation can overtake the answer that it outdates. So a read reserves the key's place before it is sent, an invalidation
+/// removes the reservation, and an answer is kept only if its reservation still exists.
 package final class NearCache: Sendable {
     final class Copy: Sendable {
         let key: [UInt8]
@@ -34,7 +34,7 @@ package final class NearCache: Sendable {
 
     private struct Place: Sendable {
         let source: CopySource
-        /// The primary, if the source is another owner; its lease is needed, too, so that it knows whom to ask to drop a copy.
+        /// The primary, if the source is another owner; the copy needs its lease too, so that it knows whom to send a recall.
         let primary: CopySource?
         let generation: UInt32
         let ticket: Ticket
@@ -50,7 +50,7 @@ package final class NearCache: Sendable {
     private let places: BoundedTable<Place>
     private let lastTicket = Atomic<Ticket>(0)
     private let hits = StripedCounter()
-    /// Until when only the primary is a source of copies, by the hash of the key.
+    /// By key hash: the time until which a recalled key may be copied only from its primary.
     private let recallEnds = InlineArray<512, Atomic<UInt64>> { _ in Atomic(0) }
 
     init(_ settings: NearCacheSettings, beside store: ShardedStore) {
@@ -116,11 +116,11 @@ package final class NearCache: Sendable {
             guard let place, place.copy == nil, place.source === source, place.generation == generation else {
                 return Place(source: source, primary: primary, generation: generation, ticket: ticket)
             }
-            // Concurrent reads share a reservation, or each would void that of the one before.
+            // Concurrent reads share a reservation, or each would cancel the one before.
             ticket = place.ticket
             return nil
         }
-        // Looked at after the reservation, which a recall removes after it has set this.
+        // Check for a recall after reserving: a recall sets its end first, and then removes the reservation.
         guard primary != nil,
             now.nanoseconds
                 < recallEnds[Int(hash % UInt64(recallEnds.count))].load(ordering: .sequentiallyConsistent)
@@ -145,13 +145,13 @@ package final class NearCache: Sendable {
 
     // MARK: Removing
 
-    /// The key may have changed.
+    /// Removes the copy or reservation of a key that may have changed.
     @inline(__always)
     func removeCopy(ofKey key: Span<UInt8>) {
         if isEnabled { removeCopy(of: Self.hash(of: key)) }
     }
 
-    /// The primary has made a write that other owners may lack until `end`, and no copy may outlast its acknowledgement.
+    /// Removes the copy for a write of concern `all`, and until `end` refuses copies from other owners, which may lack the write.
     func recallCopy(of hash: UInt64, until end: Instant) {
         recallEnds[Int(hash % UInt64(recallEnds.count))].max(
             end.nanoseconds, ordering: .sequentiallyConsistent)
@@ -163,7 +163,7 @@ package final class NearCache: Sendable {
         places.remove(hash)
     }
 
-    /// Gives the memory of all copies back, or of those in one segment that were not read since the last such call.
+    /// Frees all copies, or those of one segment that were not read since the last such call.
     func removeAll(unusedInSegment index: Int? = nil) {
         for segment in index.map({ $0..<$0 + 1 }) ?? 0..<BoundedTable<Place>.segmentCount {
             places.removeAll(inSegment: segment, keepingUsed: index != nil)

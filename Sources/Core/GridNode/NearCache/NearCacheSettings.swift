@@ -1,4 +1,4 @@
-/// How much a node keeps beside its store, so that reads need neither the network nor a decoder.
+/// The limits of a node's near cache and decoded values.
 package struct NearCacheSettings: Hashable, Sendable {
     package static var maximumCapacity: Int { 1_000_000 }
 
@@ -13,7 +13,7 @@ package struct NearCacheSettings: Hashable, Sendable {
 
     package init() {}
 
-    /// ``limitInBytes`` as a setting has it; 0 for the default.
+    /// ``limitInBytes`` in the unit of the configuration file; 0 for the default.
     package var limitInMebibytes: Int {
         get { (limitInBytes ?? 0) >> 20 }
         set { limitInBytes = newValue == 0 ? nil : newValue << 20 }

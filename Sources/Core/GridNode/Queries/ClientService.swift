@@ -3,9 +3,9 @@ package import GridIdentity
 package import GridReplication
 package import GridVersioning
 
-/// What members tell each other about the service of Redis clients; from any thread.
+/// The state that members exchange about serving Redis clients; usable from any thread.
 ///
-/// A member that serves none keeps the shared setting all the same, and passes it on.
+/// A member that serves no Redis clients still keeps the shared setting, and passes it on.
 package final class ClientService: Sendable {
     private struct State {
         var address: NodeAddress?
@@ -34,7 +34,7 @@ package final class ClientService: Sendable {
         state.withLock { $0.reportObserver = observer }
     }
 
-    /// Returns whether anybody has a use for the report.
+    /// Passes a report to the observer; returns whether there is one.
     func take(_ report: ClientReport) -> Bool { state.withLock { $0.reportObserver }?(report) != nil }
 
     /// Which keyspace notifications a client has selected last; `nil` when none has.

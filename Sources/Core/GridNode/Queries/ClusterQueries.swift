@@ -6,11 +6,11 @@ import GridReplication
 import GridStore
 import GridWire
 
-/// Questions about all keys of the cluster: one member after the other is asked for what it holds.
+/// Runs queries about the whole cluster, by asking one member after the other.
 struct ClusterQueries: ~Copyable {
     typealias Key = GenerationalTable<PendingClusterQuery>.Key
 
-    /// A question about all keys, while it is under way.
+    /// A cluster query that is under way.
     struct PendingClusterQuery: Sendable {
         let id: ClusterQueryID
         /// The ownership by which members are asked.
@@ -33,7 +33,7 @@ struct ClusterQueries: ~Copyable {
 
     var nextDeadline: Instant { barrier.nextDeadline }
 
-    /// Requires that another question may be asked.
+    /// Throws unless this node can start another query.
     func checkCapacity(for clusterQuery: ClusterQuery) throws(OperationFailure) {
         switch clusterQuery {
         case .snapshots, .syncStatus: guard replica.acceptsRequests else { throw .shuttingDown }
@@ -46,7 +46,7 @@ struct ClusterQueries: ~Copyable {
         }
     }
 
-    /// Begins a survey; its answer is a ``CompletedQuery``.
+    /// Begins a cluster query; its answer is a ``CompletedQuery``.
     mutating func begin(
         _ id: ClusterQueryID, _ clusterQuery: ClusterQuery, over rpc: inout PeerRPC, at now: Moment
     ) {
@@ -75,7 +75,7 @@ struct ClusterQueries: ~Copyable {
     /// A member has answered; `answer` is `nil` when it cannot.
     mutating func receive(_ answer: MemberAnswer?, for key: Key, over rpc: inout PeerRPC, at now: Moment) {
         if let answer { return advance(key, over: &rpc, at: now) { $0.receive(answer) } }
-        // When it has left meanwhile, the others have what it had.
+        // If the member has left meanwhile, its keys are at the others, so restart under the new ownership.
         let latest = replica.ownership
         let isReplaced = clusterQueries.update(key) { clusterQuery in
             guard clusterQuery.ownership !== latest, latest.localIndex != nil else { return false }
@@ -125,7 +125,7 @@ struct ClusterQueries: ~Copyable {
         if let key { advance(key, over: &rpc, at: now) { $0.step } }
     }
 
-    /// Lets something happen to a survey and does what follows; what this node holds is looked up at once.
+    /// Applies an event to a query and takes the next steps; this node answers its own part at once.
     private mutating func advance(
         _ key: Key, over rpc: inout PeerRPC, at now: Moment,
         _ event: (inout ClusterQueryOperation) -> ClusterQueryOperation.Step

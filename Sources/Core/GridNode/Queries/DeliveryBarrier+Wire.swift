@@ -13,7 +13,7 @@ private enum Flag {
 }
 
 extension WireWriter {
-    /// Ends the question of a barrier; a member of 0.3.0 skips it.
+    /// Writes the tally's options at the end of a barrier request; a member of 0.3.0 skips them.
     mutating func write(tallyTerms options: ReplicaTally.Terms?) {
         guard let options else { return }
         write(

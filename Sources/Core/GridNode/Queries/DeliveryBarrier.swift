@@ -10,15 +10,16 @@ import GridWire
 
 /// Waits until owners have writes that have been acknowledged: each member that is asked answers from its own ``ReplicaTally``.
 ///
-/// `WAIT` asks the members that made a client's writes. A list of keys asks all members where owners evict, because it then takes the
-/// keys of all owners and not only those of the primaries, and must not name a deleted one. A list does not wait for an owner that takes long.
+/// `WAIT` asks the members that made a client's writes. A listing of keys asks all members if owners evict, because it then takes
+/// the keys of all owners, not only of the primaries, and must not return a deleted key. A listing does not wait for a slow
+/// owner.
 struct DeliveryBarrier: ~Copyable {
     typealias Key = GenerationalTable<Wait>.Key
     typealias Answer = (count: ReplicaCount, sender: NodeID?)
 
-    /// Who waits.
+    /// What the barrier is delaying.
     enum Waiter: Sendable {
-        /// With the ``RecentWrites/removalCount`` at its beginning.
+        /// A cluster query, with the ``RecentWrites/removalCount`` at the start of the wait.
         case clusterQuery(ClusterQueries.Key, removalCount: UInt64)
         case user(ClusterQueryID)
         case peer(LinkID, request: UInt64)
@@ -28,13 +29,13 @@ struct DeliveryBarrier: ~Copyable {
     struct Question: Sendable {
         let node: UInt16
         let options: ReplicaTally.Terms
-        /// How many replicas hold them, whatever the member says.
+        /// How many replicas are known to hold the writes, whatever the member answers.
         let knownCount: Int
     }
 
     /// What this node waits for itself.
     enum LocalPart: Sendable {
-        /// Without terms, it waits until its outboxes have delivered their keys, stored or refused.
+        /// Without the options of a tally, the node waits until its outboxes have delivered their keys, stored or refused.
         case keys([(outbox: Outbox, mark: UInt64)])
         case replicas(ReplicaTally, wantedCount: Int)
         case finished
@@ -42,14 +43,14 @@ struct DeliveryBarrier: ~Copyable {
 
     struct Wait: Sendable {
         let waiter: Waiter
-        /// When members answer at the latest.
+        /// The time by which members answer with the count that they have.
         let endsAt: Instant
-        /// When those that have not are given up.
+        /// The time at which this node stops waiting for their answers.
         let givesUpAt: Instant
         var local: LocalPart
         let questions: [Question]
         var round: PeerRound
-        /// Of the members that have answered.
+        /// The combined count of the members that have answered.
         var result: ReplicaCount
 
         mutating func note(_ answer: ReplicaCount, of node: UInt16?) {
@@ -83,10 +84,10 @@ struct DeliveryBarrier: ~Copyable {
 
     var nextDeadline: Instant { timetable.next }
 
-    /// Whether a key may have been removed for a user of this node, and still be at another owner.
+    /// Whether a key that a client of this node has removed may still be at another owner.
     var isNeeded: Bool { replica.recentWrites.removalCount > deliveredCount && !replica.slots.isAlone }
 
-    /// Begins to wait for a survey; returns the survey if it may go on at once.
+    /// Begins a wait on behalf of a cluster query; returns the query if it may continue at once.
     mutating func begin(for clusterQuery: ClusterQueries.Key, over rpc: inout PeerRPC, at now: Moment)
         -> ClusterQueries.Key?
     {
@@ -100,7 +101,7 @@ struct DeliveryBarrier: ~Copyable {
         return begin(wait, over: &rpc, at: now)
     }
 
-    /// Begins to wait for a user, whose answer is a ``CompletedQuery``.
+    /// Begins a wait on behalf of a client, whose answer is a ``CompletedQuery``.
     mutating func begin(
         _ id: ClusterQueryID, _ question: ReplicaQuestion, over rpc: inout PeerRPC, at now: Moment
     ) {
@@ -121,7 +122,7 @@ struct DeliveryBarrier: ~Copyable {
         let own = questions.first { $0.node == ownership.localIndex }
         let others = questions.map(\.node).filter { $0 != ownership.localIndex }
         let end = now.instant + min(question.timeout ?? Self.longestWait, Self.longestWait)
-        // Members that wait until the end still have to tell how far they have come.
+        // Members that wait until `end` need some more time to report their counts.
         let wait = Wait(
             waiter: .user(id), endsAt: end, givesUpAt: end + patience,
             local: own.map { localPart($0.options) } ?? .finished, questions: questions,
@@ -129,7 +130,7 @@ struct DeliveryBarrier: ~Copyable {
         _ = begin(wait, over: &rpc, at: now)
     }
 
-    /// Begins to wait for a peer, as long as that waits itself.
+    /// Begins a wait on behalf of a peer, for at most as long as the peer waits.
     mutating func serve(
         _ request: UInt64, _ reader: inout WireReader, on link: LinkID, over rpc: inout PeerRPC,
         at now: Moment
@@ -142,7 +143,7 @@ struct DeliveryBarrier: ~Copyable {
         _ = begin(wait, over: &rpc, at: now)
     }
 
-    /// A member has answered, or cannot; returns the survey if it may go on.
+    /// Records a member's answer, or `nil` if it cannot answer; returns the cluster query if that may continue.
     mutating func receive(
         _ answer: Answer?, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment
     ) -> ClusterQueries.Key? {
@@ -155,7 +156,7 @@ struct DeliveryBarrier: ~Copyable {
         return advance(key, over: &rpc, at: now)
     }
 
-    /// Returns the surveys that may go on.
+    /// Returns the cluster queries that may continue.
     mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) -> [ClusterQueries.Key] {
         var clusterQueries: [ClusterQueries.Key] = []
         while let key = timetable.takeDue(at: now.instant) {

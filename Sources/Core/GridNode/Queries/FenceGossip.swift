@@ -7,9 +7,9 @@ import GridWire
 
 /// Brings flush fences to the members that missed a flush: those that were cut off, and those that join later.
 ///
-/// Whenever membership gossip comes in on a connection, its sender is told the fences, unless they went over that connection before.
+/// When membership gossip arrives on a connection, this node replies with the fences, unless it has sent them on it before.
 struct FenceGossip: Sendable {
-    /// How far ahead of the clock fences may be that are tried again later.
+    /// Refused fences are retried later if they are less than this far ahead of the clock.
     private static let patience = Duration.seconds(60)
 
     private var told = ToldLinks<UInt64>()
@@ -45,7 +45,7 @@ extension WireWriter {
 }
 
 extension WireReader {
-    /// Reads fences; those of key spaces that only a newer version has are skipped.
+    /// Reads flush fences, and skips those of databases that only a newer release has.
     @_lifetime(self: copy self)
     mutating func readFlushFences() throws(WireError) -> FlushFences {
         var stamps = [HybridTimestamp](repeating: .zero, count: KeySpace.count)

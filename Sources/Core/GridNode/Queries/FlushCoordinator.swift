@@ -9,18 +9,18 @@ import GridWire
 
 /// Flushes the cluster in two rounds, however many keys there are.
 ///
-/// In the first round every member holds its conditional changes and transactions, and its answer brings its clock. So the fence,
-/// stamped after that, is above every acknowledged write, and no value is carried over it by a change of its expiry or an increment. The
-/// second round raises the fence and releases the changes. A member that is silent is left to ``FenceGossip``.
+/// In the first round every member holds back its conditional changes and transactions, and its answer carries its clock. The
+/// fence is stamped after that, so it is above every acknowledged write, and no increment or change of expiry can carry a value
+/// past it. The second round raises the fence and releases the changes. A silent member gets the fence from ``FenceGossip``.
 struct FlushCoordinator: ~Copyable {
     typealias Key = GenerationalTable<Flush>.Key
 
     struct Flush: Sendable {
         let id: ClusterQueryID
         let space: KeySpace?
-        /// Names the flush to the members.
+        /// Identifies the flush to the members.
         let name: HybridTimestamp
-        /// Until when the first round is repeated while members differ in who takes part.
+        /// Until when the first round is repeated while members disagree on the membership.
         let patienceEndsAt: Instant
         let endsAt: Instant
         var round: PeerRound
@@ -46,7 +46,7 @@ struct FlushCoordinator: ~Copyable {
 
     var nextDeadline: Instant { timetable.next }
 
-    /// Begins to flush a key space, or all; the answer is a ``CompletedQuery``.
+    /// Begins to flush one logical database, or all; the answer is a ``CompletedQuery``.
     mutating func begin(_ id: ClusterQueryID, of space: KeySpace?, over rpc: inout PeerRPC, at now: Moment) {
         let round = roundOfEverybody()
         guard round.waitingNodes.allSatisfy({ rpc.member($0, of: round.ownership, supports: .flushFences) })
@@ -110,7 +110,7 @@ struct FlushCoordinator: ~Copyable {
 
     // MARK: Private
 
-    /// Goes on as far as it can; a round is repeated only `isOnTime`, which leaves members the time to agree.
+    /// Advances a flush; a disputed round is repeated only on a timer (`isOnTime`), which gives members time to agree.
     private mutating func advance(_ key: Key, isOnTime: Bool, over rpc: inout PeerRPC, at now: Moment) {
         guard var flush = flushes[key] else { return }
         ask(&flush, key, isOverdue: isOnTime, over: &rpc, at: now)
@@ -169,7 +169,7 @@ struct FlushCoordinator: ~Copyable {
     private func hold(for name: HybridTimestamp, at now: Moment) {
         replica.primaryState.hold(
             for: name, until: now.instant + configuration.patience * 3 / 2, at: now.instant)
-        // What is being decided at this moment is stamped before the clock is read.
+        // Wait for running changes, so that they have their timestamps before the clock is read.
         replica.store.waitForWriters()
     }
 
@@ -178,14 +178,14 @@ struct FlushCoordinator: ~Copyable {
         return replica.raise(fences, at: now.wall)
     }
 
-    /// The same at members that agree on who takes part, whether or not one of them is leaving.
+    /// A fingerprint that is equal at members that agree on the membership, even while one of them is leaving.
     private static func view(of ownership: Ownership) -> UInt64 { ownership.ordering.fingerprint }
 }
 
 /// What a member answers to either step of a flush.
 struct FlushAnswer: Hashable, Sendable {
     let isClockAcceptable: Bool
-    /// The fingerprint of the placement that names its primaries; zero while it is about to place the slots anew.
+    /// The fingerprint of the placement that determines the member's primaries; zero while a new placement is due.
     let view: UInt64
 }
 

@@ -1,7 +1,7 @@
 private import GridCollections
 package import GridReplication
 
-/// The program around a member, as far as other members may ask about it; from any thread.
+/// What the program that hosts this member reports about itself to other members; usable from any thread.
 package final class HostProgram: Sendable {
     private struct State {
         var source: (@Sendable () -> MemberHealth.Program)?
@@ -9,7 +9,7 @@ package final class HostProgram: Sendable {
 
     private let state = Locked(State())
 
-    /// Has `source` called, on any thread, for each question; `nil` ends that.
+    /// Sets the closure that answers each request, on any thread; `nil` removes it.
     package func report(by source: (@Sendable () -> MemberHealth.Program)?) {
         state.withLock { $0.source = source }
     }

@@ -5,11 +5,11 @@ import GridPlacement
 package import GridReplication
 import GridStore
 
-/// What this node tells, itself or a peer, about itself and the keys that it holds.
+/// Answers this node's part of a cluster query, about itself and the keys that it holds.
 struct MemberReport {
-    /// After how many buckets a list is interrupted, so that the thread has time for others.
+    /// A listing pauses after this many buckets, so that the thread can do other work.
     private static let bucketLimit = 2_048
-    /// How long the keys of one answer may be together, but for the last bucket.
+    /// The limit on the total length of the keys in one answer, which the last bucket may exceed.
     private static let maximumPageByteCount = 1 << 20
 
     let replica: Replica
@@ -29,7 +29,7 @@ struct MemberReport {
         }
     }
 
-    /// How many keys of key space 0 are in `slots`, which only their owner can say.
+    /// How many keys of database 0 are in `slots`; unsupported unless this node owns them all.
     func count(in slots: SlotSet) -> ClusterQueryResults {
         guard slots.subtracting(replica.ownership.localSlots).isEmpty else {
             var findings = ClusterQueryResults()
@@ -52,7 +52,7 @@ struct MemberReport {
         syncStatus.hasOverflow = replica.ownership.outboxes.contains {
             $0?.missingSlots(includingHandoffs: false).isEmpty == false
         }
-        // Without one member the others own more, unless each owns everything already.
+        // If one member goes, the others own more slots, unless each owns all already.
         let (table, store) = (replica.ownership.table, replica.store)
         let count = table.members.count
         syncStatus.lacksRoom =
@@ -71,7 +71,7 @@ struct MemberReport {
             && (ownership.table.ownerCount == 1 || !isEvicting)
         var page = KeyPage(isComplete: isInPlace && ownership.localIndex != nil && hasEverything)
         let listsEverything = question.isThorough || !page.isComplete
-        // What a former owner holds may be outdated, so it counts only where the owners may have been listed before they had it.
+        // A former owner's keys may be outdated. List them only if the new owners may have been listed before they received them.
         let listsLeftovers = !isInPlace || ownership.outboxes.contains { $0?.missing.slotCount ?? 0 > 0 }
         var byteCount = 0
         page.nextPlace = KeyListing(of: store).visitKeys(

@@ -4,7 +4,7 @@ import GridPlacement
 import GridReplication
 import GridVersioning
 
-/// Counts the owners that hold the writes which this node has made since some stamp.
+/// Counts the owners that hold the writes which this node has made since some timestamp.
 ///
 /// Nothing is recorded for a write. An owner counts once it has confirmed what its outbox held when the tally began, unless it has
 /// lost a change since that stamp. So the count can be too low because of other clients' writes, and is never too high.
@@ -13,20 +13,20 @@ struct ReplicaTally: Sendable {
         var wantedCount: Int
         var since: HybridTimestamp
         var includesDirectWrites = false
-        /// The writes are those of a member that is gone, and this is the fingerprint of a placement without it.
+        /// Set if the writes are those of a member that is gone: the fingerprint of a placement without that member.
         ///
         /// They reach the owners by the handoffs and comparisons that follow that placement.
         var placement: UInt64?
     }
 
-    /// How long after its stamp a placement may still not be published.
+    /// The longest time from a placement's timestamp to its publication.
     static let publicationTime = Duration.seconds(1)
 
     private let options: Terms
-    /// When the tally began, while direct writes from before may still end up in an outbox.
+    /// Marks the direct writes from before the tally, which may still end up in an outbox; `nil` once they have ended.
     private var directWrites: UInt64?
     private var marked: (ownership: Ownership, marks: [UInt64])?
-    /// Whether the latest count had to go through slots, which is too dear to repeat every millisecond.
+    /// Whether the latest count had to examine slots, which is too expensive to repeat every millisecond.
     private(set) var awaitsSlots = false
 
     init(_ options: Terms, at replica: Replica) {
@@ -38,7 +38,7 @@ struct ReplicaTally: Sendable {
         if let directWrites, !replica.directWrites.haveEnded(since: directWrites) { return .unknown }
         directWrites = nil
         let ownership = replica.ownership
-        // Later writes go to the present owners by key.
+        // Handoffs matter only for writes from before the placement; later ones reach the present owners key by key.
         let includesHandoffs =
             options.placement != nil || options.since.wall <= ownership.placedAt.wall + Self.publicationTime
         // Handoffs are queued after their placement is published.
@@ -54,7 +54,7 @@ struct ReplicaTally: Sendable {
                 options.placement == nil
                 ? outbox.hasDeliveredKeys(before: mark) : outbox.hasDelivered(before: mark)
             let slots = outbox.missingSlots(includingHandoffs: includesHandoffs)
-            // Asked last, because a refusal is noted before its batch counts as delivered.
+            // Check for losses last, because a refusal is recorded before its batch counts as delivered.
             if outbox.hasLostChange(after: options.since) {
                 short.append(UInt16(member))
             } else if !isDelivered || !slots.isEmpty {
@@ -77,7 +77,7 @@ struct ReplicaTally: Sendable {
     ) -> Int {
         guard !behind.isEmpty else { return 0 }
         let waiting = behind.reduce(SlotSet()) { $0.union($1.slots) }
-        // At each index, the slots with more than so many such owners.
+        // `levels[i]` has the slots with more than `i` such owners.
         var levels: [SlotSet] = []
         for var rising in short.map({ table.slots(ownedBy: $0).intersection(waiting) }) + behind.map(\.slots)
         {

@@ -5,7 +5,7 @@ import GridWire
 
 /// Brings the shared selection of keyspace notifications to members that were cut off, have restarted or join later.
 ///
-/// Whenever membership gossip comes in on a connection, its sender is told, unless the selection went over that connection before.
+/// When membership gossip arrives on a connection, this node replies with the selection, unless it has sent it on it before.
 struct SettingGossip: Sendable {
     private var told = ToldLinks<StampedSetting>()
 

@@ -3,7 +3,7 @@ import GridWire
 
 /// Remembers what was last sent on each connection, so that gossip sends a state once and again only when it has changed.
 struct ToldLinks<State: Equatable & Sendable>: Sendable {
-    /// By the place of a connection.
+    /// Indexed by the `place` of a connection.
     private var told: [(link: LinkID, state: State)?] = []
 
     /// Sends a message about `state`, unless one went over the connection before.

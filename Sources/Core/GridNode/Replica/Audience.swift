@@ -1,13 +1,13 @@
 private import Synchronization
 
-/// Whether anybody at this node has ever kept near copies, tracked or watched keys, waited for a load or watched changes.
+/// Whether this node has ever had an observer of writes: a tracking client, a watched key, a load's waiter or a change watcher.
 ///
-/// At most nodes nobody has, and a write then pays for one look instead of one for each of them.
+/// Most nodes never have one, and a write then checks this one flag instead of one for each kind of observer.
 final class Audience: Sendable {
     private let isPresent = Atomic(false)
 
     var exists: Bool { @inline(__always) get { isPresent.load(ordering: .sequentiallyConsistent) } }
 
-    /// To be called before whoever is to hear of writes registers.
+    /// Sets the flag; an observer must call this before it registers.
     func join() { if !exists { isPresent.store(true, ordering: .sequentiallyConsistent) } }
 }

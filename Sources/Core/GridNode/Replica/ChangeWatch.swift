@@ -2,21 +2,21 @@ private import GridCollections
 package import GridVersioning
 private import Synchronization
 
-/// Tells any number of subscribers which keys change, as far as this node hears of it.
+/// Notifies subscribers of the key changes that this node learns of.
 ///
-/// It hears of every change of a key that it owns. Of a key that it has read from an owner it hears of the next change, unless that
-/// news is lost on the way; see ``CopyHolders``.
+/// The node learns of every change of a key that it owns. For a key that it has read from an owner it learns of the next change,
+/// unless that invalidation is lost; see ``CopyHolders``.
 package final class ChangeWatch: Sendable {
     package enum Change: Hashable, Sendable {
-        /// With the version that a write has given it; `nil` when the store has removed it.
+        /// A key and its new version, which is `nil` when the store has removed the key.
         case key([UInt8], Version?)
-        /// A key of other owners, who name it by its hash.
+        /// A key that other members own; their invalidation has only its hash.
         case copiedKey(hash: UInt64, Version)
-        /// From now on this node owns other slots, or it has forgotten everything, or news is missing.
+        /// Any key may have changed, as after a new placement, a flush, a tag invalidation or a lost invalidation message.
         case everything
     }
 
-    /// Ends with ``ChangeWatch/cancel(_:)``.
+    /// A registered observer; pass it to ``ChangeWatch/cancel(_:)`` to remove it.
     package final class Subscription: Sendable {
         fileprivate let receive: @Sendable (Change) -> Void
 
@@ -31,7 +31,7 @@ package final class ChangeWatch: Sendable {
 
     var isWatching: Bool { isActive.load(ordering: .acquiring) }
 
-    /// From now on `observer` is called, on the thread that has made a change known, and must not change anything itself.
+    /// Registers `observer`, which runs on the thread that reports a change, and must not make changes itself.
     package func subscribe(_ observer: @escaping @Sendable (Change) -> Void) -> Subscription {
         let subscription = Subscription(observer)
         audience.join()
@@ -60,6 +60,6 @@ package final class ChangeWatch: Sendable {
         for subscription in subscriptions.withLock({ $0 }) { subscription.receive(change) }
     }
 
-    /// The hash by which changes of `key` are told.
+    /// The hash that identifies `key` in a `copiedKey` change.
     package static func hash(of key: Span<UInt8>) -> UInt64 { NearCache.hash(of: key) }
 }

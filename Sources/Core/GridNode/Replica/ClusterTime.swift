@@ -4,9 +4,9 @@ import Synchronization
 
 /// Keeps a node whose wall clock is behind close to the time of the others; all threads share it.
 ///
-/// Such a node would refuse every stamp of its peers. So its time never falls more than half of the permitted offset behind the
-/// latest clock whose stamps the median of its peers accepts; that goes on by the monotonic clock. A follower stays that far
-/// behind, so nodes that only follow each other come back to their own clocks. See <doc:Versioning>.
+/// Such a node would refuse every timestamp of its peers. So it follows the latest clock whose timestamps the median peer
+/// accepts, and advances that time by its own monotonic clock. It stays half of the permitted offset behind that clock, so nodes
+/// that only follow each other fall back to their own clocks. See <doc:WritesAndReads>.
 package final class ClusterTime: Sendable {
     private struct Sample: Sendable {
         let peer: String
@@ -16,17 +16,17 @@ package final class ClusterTime: Sendable {
     }
 
     private static let maximumSampleCount = 6
-    /// So many peers are heard before any is followed, if there are as many.
+    /// How many peers the node must hear before it follows any, if it has that many.
     private static let minimumSampleCount = 3
     private static let sampleLifetime = Duration.seconds(600)
-    /// When half of the clocks say one thing and half another, the later ones are followed up to this lead.
+    /// When the clocks are split evenly, the node follows the later half only if their lead is at most this.
     private static let maximumDisputedLead = Duration.seconds(60)
 
     /// Half of the permitted offset, in milliseconds.
     private let slack: Int64
-    /// The latest last.
+    /// The most recent sample comes last.
     private let samples = Locked<[Sample]>([])
-    /// The earliest time that this node goes by, minus its monotonic clock.
+    /// The lower bound of this node's time, as an offset from its monotonic clock in milliseconds.
     private let floorSkew = Atomic<Int64>(.min)
     private let correctionInMilliseconds = Atomic<UInt64>(0)
 
@@ -35,17 +35,17 @@ package final class ClusterTime: Sendable {
     /// How far the wall clock was behind at the latest ``review(at:)``.
     package var correction: Duration { .milliseconds(correctionInMilliseconds.load(ordering: .relaxed)) }
 
-    /// Whether that is more than nothing; until then whoever has no monotonic clock at hand can do without ``adjust(_:)``.
+    /// Whether the correction is above zero; while it is not, a caller without a monotonic reading can skip ``adjust(_:)``.
     package var isFollowed: Bool { correctionInMilliseconds.load(ordering: .relaxed) != 0 }
 
-    /// The time to go by, when the machine's clocks read `now`.
+    /// The corrected time for the machine's clock reading `now`.
     package func adjust(_ now: Moment) -> Moment {
         let floor = floorSkew.load(ordering: .relaxed) + Self.milliseconds(of: now.instant)
         guard floor > Int64(now.wall.milliseconds) else { return now }
         return Moment(instant: now.instant, wall: WallTime(milliseconds: UInt64(floor)))
     }
 
-    /// Notes how far the machine's wall clock is behind, and forgets peers that have not been heard for long.
+    /// Updates the ``correction``, and forgets the samples if no peer has been heard for their lifetime.
     package func review(at now: Moment) {
         samples.withLock { samples in
             guard let latest = samples.last, latest.heardAt + Self.sampleLifetime <= now.instant else {
@@ -58,9 +58,10 @@ package final class ClusterTime: Sendable {
             adjust(now).wall.milliseconds - now.wall.milliseconds, ordering: .relaxed)
     }
 
-    /// One of `peerCount` other live members has said what time it is.
+    /// Records the wall clock of one of `peerCount` other live members.
     ///
-    /// `stamped`: the time of the latest stamp here, which a time that is no longer followed does not fall far behind.
+    /// `stamped` is the time of this node's latest timestamp. When the node stops following a clock, its time stays close to
+    /// that.
     func hear(_ wall: WallTime, from peer: String, peerCount: Int, stamped: WallTime, at now: Moment) {
         let instant = Self.milliseconds(of: now.instant)
         samples.withLock { samples in

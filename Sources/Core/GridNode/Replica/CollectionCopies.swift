@@ -6,13 +6,13 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// What a replica does with copies of collections beyond what it does with any entry.
+/// The extra steps of replication for collections.
 struct CollectionCopies {
     private let replica: Replica
 
     init(_ replica: Replica) { self.replica = replica }
 
-    /// Two copies of a collection have become one that no other owner has.
+    /// Queues a collection for the other owners after a merge has produced a state that none of them has.
     @inline(never)
     func spreadJoin(ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) {
         guard let version = replica.store.metadata(forKey: key, in: slot)?.version else { return }

@@ -3,7 +3,9 @@ import GridIdentity
 package import GridReplication
 import Synchronization
 
-/// Whether every member knows collections and locks, and what has to be sent of collections that were joined here; all threads share it.
+/// Tracks whether all members support collections and locks, and which outboxes have merged collections to send.
+///
+/// All threads share it.
 package final class CollectionGate: Sendable {
     private let older = Locked<[NodeID]>([])
     private let withoutFieldExpiry = Locked<[NodeID]>([])
@@ -11,7 +13,7 @@ package final class CollectionGate: Sendable {
     private let woken = Locked<[Outbox]>([])
     private let hasWoken = Atomic(false)
     private let hasSeenUse = Atomic(false)
-    /// Whether a data plane looks after the ``RemovalHorizon``.
+    /// Whether a data plane has taken over the upkeep of the ``RemovalHorizon``.
     let isHorizonClaimed = Atomic(false)
 
     package var isOpen: Bool { !isClosed.load(ordering: .relaxed) }
@@ -26,18 +28,18 @@ package final class CollectionGate: Sendable {
 
     func note(membersWithoutFieldExpiry members: [NodeID]) { withoutFieldExpiry.withLock { $0 = members } }
 
-    /// Whether this node has met a collection.
+    /// Whether this node has ever seen a collection.
     var isUsed: Bool { hasSeenUse.load(ordering: .relaxed) }
 
     func noteUse() { if !isUsed { hasSeenUse.store(true, ordering: .relaxed) } }
 
-    /// These live members know neither.
+    /// Records the live members that support neither collections nor locks.
     func note(olderMembers: [NodeID]) {
         older.withLock { $0 = olderMembers }
         isClosed.store(!olderMembers.isEmpty, ordering: .relaxed)
     }
 
-    /// The flushers of these outboxes are to be woken by the data plane that merges.
+    /// Queues outboxes whose flushers the merging data plane has to wake.
     func wakeLater(_ outboxes: [Outbox]) {
         guard !outboxes.isEmpty else { return }
         woken.withLock { $0 += outboxes }

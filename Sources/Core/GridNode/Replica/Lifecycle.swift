@@ -1,18 +1,18 @@
 import Synchronization
 
-/// Whether a node serves its users, and whether it is on its way out.
+/// Whether a node serves clients, and whether it is leaving.
 enum Lifecycle: UInt8, AtomicRepresentable, Sendable {
     case serving
-    /// It hands over what it owns, and the others have not been told that it leaves.
+    /// The node hands off its slots, and has not announced its leave yet.
     case handingOff
-    /// The same, and it refuses its users.
+    /// The node hands off its slots, and refuses clients.
     case closing
-    /// It has said good-bye, or another process has its name.
+    /// The node has announced its leave, or another process has taken its name.
     case stopped
 
     enum Event {
         case beginLeaving, announceLeaving, refuseRequests
-        /// The process that seemed to have replaced it is a former one.
+        /// The process that seemed to have replaced this node has turned out to be an earlier one.
         case acceptRequests
     }
 

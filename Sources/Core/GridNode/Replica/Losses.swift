@@ -3,11 +3,12 @@ import GridStore
 import GridVersioning
 private import Synchronization
 
-/// The one rule for whether another owner may hold a key that this node finds absent; a change that depends on the key then polls.
+/// Decides whether another owner may hold a key that this node finds absent.
 ///
-/// That is so if this node may have evicted the key since the last flush, or holds only the tombstone that was sent in place of an evicted change.
+/// That is so if this node may have evicted the key since the last flush, or holds only the tombstone that was sent in place of
+/// an evicted change. A change that depends on the key then runs a replica query first.
 struct Losses: ~Copyable, Sendable {
-    /// Expired collections leave such tombstones, too, and at most nodes none has ever come from a peer.
+    /// Whether a peer has sent such a tombstone; expired collections leave the same kind, which alone needs no query.
     private let hasMergedAny = Atomic(false)
 
     /// Called before an entry of a peer is merged.
@@ -16,7 +17,7 @@ struct Losses: ~Copyable, Sendable {
         if _slowPath(metadata.version.standsForLoss) { hasMergedAny.store(true, ordering: .releasing) }
     }
 
-    /// `held` is the version of the key in the store.
+    /// Whether another owner may hold the key; `held` is its version in this node's store.
     @inline(__always)
     func mayHide(_ key: Span<UInt8>, heldAs held: Version?, in slot: KeySlot, of store: ShardedStore) -> Bool
     {

@@ -3,22 +3,23 @@ import GridDeterminism
 import GridIdentity
 import GridVersioning
 
-/// The slots that an owner has just left, and in which it may still be passing changes on; all threads share it.
+/// The slots that an owner has just left, and whose changes it may still be relaying; all threads share it.
 ///
-/// A leaver confirms a change before the next owner has it. Once the primary has placed the slots without the leaver, it neither
-/// asks that member nor remembers the key. If it evicts the change then, a poll finds only the older value of the handoff.
+/// A leaving member confirms a change before the next owner has it. Once the primary has a placement without that member, it
+/// neither asks the member nor tracks the key. If it evicts the change then, a replica query finds only the older value from the
+/// handoff.
 final class RecentLeaves: Sendable {
     private struct State: Sendable {
         var slots = SlotSet()
-        /// The changes in question were made from then on.
+        /// The earliest time of a change that may still be in transit.
         var start = WallTime(milliseconds: 0)
-        /// By then they have arrived.
+        /// The time by which those changes have arrived.
         var end = WallTime(milliseconds: 0)
     }
 
     private let state = Locked(State())
 
-    /// The slots have been placed without members that owned `slots`, and have left gracefully.
+    /// Records a new placement without members that owned `slots` and have left gracefully.
     func note(_ slots: SlotSet, at wall: WallTime) {
         guard !slots.isEmpty else { return }
         state.withLock { state in
@@ -28,7 +29,7 @@ final class RecentLeaves: Sendable {
         }
     }
 
-    /// Whether a change with this stamp, or an earlier one, may still be on its way through a leaver.
+    /// Whether a change with this timestamp, or an earlier one, may still be in transit through a member that has left.
     func mayBeUnderWay(upTo stamp: HybridTimestamp, in slot: KeySlot, at wall: WallTime) -> Bool {
         state.withLock { wall < $0.end && $0.start <= stamp.wall && $0.slots.contains(slot) }
     }

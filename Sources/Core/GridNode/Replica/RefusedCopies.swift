@@ -1,12 +1,13 @@
 import GridCollections
 import GridVersioning
 
-/// Writes that one owner does not get from this node, because its outbox was full, while other owners took them.
+/// Tracks the writes that one owner missed because its outbox was full, while other owners received them.
 ///
-/// The owner gets them from those, once they have them: they have to compare their copies as after a change of ownership.
+/// The owner must get them from the other owners. So once those have them, the owners compare their replicas as they do after a
+/// change of ownership.
 final class RefusedCopies: Sendable {
     private struct State {
-        /// The latest of them that may not have reached the other owners.
+        /// The timestamp of the latest such write that may not have reached the other owners.
         var latest: HybridTimestamp?
         var arrival = HybridTimestamp.zero
     }
@@ -17,7 +18,7 @@ final class RefusedCopies: Sendable {
         state.withLock { $0.latest = max($0.latest ?? .zero, version.timestamp) }
     }
 
-    /// When the other owners had all of them, or `nil` while they are on their way.
+    /// The time by which the other owners had all such writes, or `nil` while some are in transit.
     ///
     /// `isDelivered` tells whether every outbox has delivered the writes up to a stamp.
     func arrival(at now: HybridTimestamp, _ isDelivered: (HybridTimestamp) -> Bool) -> HybridTimestamp? {

@@ -4,10 +4,11 @@ import GridIdentity
 import GridStore
 import GridVersioning
 
-/// Gets the copies back that this node has refused, because it was full and could not evict.
+/// Recovers the replicas that this node has refused because it was full and could not evict.
 ///
-/// A slot with a refusal is incomplete (see ``SlotTable``), and counts as evicted from, so nobody sends the same again. Once there
-/// is room the refusals are forgotten, and anti-entropy brings what is missing. A slot is complete after a period without another.
+/// A slot with a refusal is incomplete (see ``SlotTable``), and counts as having evictions, so peers do not send the same entries
+/// again. Once there is room, the node forgets the refusals, and anti-entropy brings the missing entries. A slot is complete
+/// again after one `period` without a refusal.
 final class RefusedReplicas: Sendable {
     /// Long enough for a check of anti-entropy, and for former owners to offer what they have kept.
     private static let period = Duration.seconds(30)
@@ -41,12 +42,12 @@ final class RefusedReplicas: Sendable {
         refillsEvicted: Bool, into replica: Replica, at wall: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let (store, isIncomplete) = (replica.store, replica.slots.isIncomplete(slot))
-        // The eviction of other keys must not cost one that is never evicted.
+        // An entry that the policy never evicts must not be dropped because other keys of its slot were evicted.
         let isPinned = store.evictionScope == .expiringKeys && metadata.expiry == nil && !metadata.isTombstone
         let outcome = try store.merge(
             stored, forKey: key, in: slot, metadata: metadata,
             refillsEvicted: refillsEvicted || isPinned && !isIncomplete, at: wall)
-        // It may be older than one that was refused, so it is not taken either; its sender has to know.
+        // The store dropped the entry because it may be older than a refused one; report that to the sender as a refusal.
         if isIncomplete, outcome == .superseded, metadata.isLive(at: wall),
             store.metadata(forKey: key, in: slot) == nil, !store.isFlushed(metadata.version, ofKey: key)
         {

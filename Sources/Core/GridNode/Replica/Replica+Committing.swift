@@ -6,7 +6,7 @@ package import GridReplication
 import GridStore
 package import GridVersioning
 
-/// What follows the ``Executor`` for a write that was stamped here: the outboxes, and `commit` for those who watch.
+/// The steps after the ``Executor`` for a write that was stamped here: queuing it in outboxes, and notifying observers.
 extension Replica {
     /// A write that was stamped here, and stored if this node owns the key.
     package struct AcceptedWrite: Sendable {
@@ -17,7 +17,7 @@ extension Replica {
         package let isHeldLocally: Bool
         /// The entry, when it is not held here.
         package let carried: StoredForm?
-        /// The outboxes that bring the news to members with a copy, and whose flusher must be woken.
+        /// The outboxes that have received invalidations of near copies, and whose flushers must be woken.
         let wokenByInvalidation: [Outbox]
         var delta: PriorVersion?
     }
@@ -56,7 +56,7 @@ extension Replica {
         return acceptedWrite(ofKey: key.span, version: version, in: slot, carried: carried)
     }
 
-    /// Requires that a key can have so long a value.
+    /// Throws if a value of this length is too large for the key.
     package func check(valueByteCount: Int, forKey key: [UInt8]) throws(OperationFailure) {
         let maximum = store.maximumValueByteCount(forKey: key.span)
         guard valueByteCount <= maximum else {
@@ -77,7 +77,7 @@ extension Replica {
         _fastPath(!changedKeys.isRecording) || changedKeys.note(key)
     }
 
-    /// Called within the lock of the shard: a transaction that takes it next must not find the key untouched, even if it is gone again.
+    /// Tells watching transactions that the key exists; called under the shard's lock, so the next one cannot miss that.
     @inline(__always)
     func endAbsence(ofKey key: Span<UInt8>, in slot: KeySlot) {
         if _slowPath(audience.exists) { watchedAbsences.noteChange(ofKey: key, in: slot) }
@@ -106,7 +106,7 @@ extension Replica {
         if let kind = effect.kind { changeLog.note(kind, ofKey: key, in: slot, version, store) }
     }
 
-    /// Tells those at this node who watch the key.
+    /// Notifies this node's observers of the key.
     @inline(__always)
     func noteChange(ofKey key: Span<UInt8>, in slot: KeySlot, to version: Version? = nil) {
         guard _slowPath(audience.exists) else { return }
@@ -115,15 +115,15 @@ extension Replica {
         waits.noteChange(ofKey: key)
     }
 
-    /// Looks up the owners once more after the entry was stored: whoever became an owner meanwhile has perhaps been
-    /// sent the slot before the entry was in it.
+    /// Describes a stored write, and reads the owners again: a handoff to a new owner may have passed before the entry was
+    /// stored.
     @inline(__always)
     func acceptedWrite(ofKey key: Span<UInt8>, version: Version, in slot: KeySlot, carried: StoredForm?)
         -> AcceptedWrite
     {
         let latest = ownership
         if carried == nil, !latest.owns(slot) { slots.noteStray(in: slot) }
-        // Only who owns a key knows of copies.
+        // Only an owner of the key tracks its near copies.
         if carried == nil { copyHolders.noteChange(ofKey: key, to: version) }
         var wokenOutboxes: [Outbox] = []
         sendInvalidations(waking: &wokenOutboxes)

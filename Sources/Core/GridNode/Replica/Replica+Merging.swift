@@ -4,7 +4,7 @@ package import GridReplication
 package import GridStore
 package import GridVersioning
 
-/// What others accepted comes in here.
+/// Merging the writes and fences that other members have accepted.
 extension Replica {
     /// Learns of a peer's clock; returns `false` when that clock is too far ahead, and counts it.
     package func observe(_ timestamp: HybridTimestamp, at wall: WallTime) -> Bool {
@@ -17,16 +17,16 @@ extension Replica {
         }
     }
 
-    /// Forgets every entry and gives the memory back at once, as a node may that is the whole cluster.
+    /// Removes every entry and frees the memory at once; only for a node that is the whole cluster.
     package func removeAll(at wall: WallTime) {
-        // Stamped first, or the fence would flush a second time what is written to a shard that is empty already.
+        // Take the timestamp first, or the fence would also flush new writes to a shard that has already been emptied.
         let fences = FlushFences(flushing: nil, upTo: clock.stamp(at: wall))
         store.removeAll()
-        // Members that are only cut off learn of it later.
+        // The fence reaches members that are merely cut off when they return.
         _ = raise(fences, at: wall)
     }
 
-    /// Joins the fences of a flush with those that are known; returns `false` when they are too far ahead of the clock.
+    /// Merges the fences of a flush into the known ones; returns `false` when they are too far ahead of the clock.
     func raise(_ fences: FlushFences, at wall: WallTime) -> Bool {
         guard observe(fences.latest, at: wall) else { return false }
         guard store.raise(fences) else { return true }
@@ -37,7 +37,7 @@ extension Replica {
         return true
     }
 
-    /// Merges an entry that a peer sent, as it is stored there.
+    /// Merges an entry that a peer sent in its stored form.
     ///
     /// Unless it `refillsEvicted`, an entry that may be older than an evicted one is dropped as if it had been evicted, too.
     package func merge(
@@ -50,7 +50,7 @@ extension Replica {
         return receipt == .evicted ? .merged : receipt
     }
 
-    /// Merges an entry of a snapshot while users are served, unless the key has changed here; returns whether it is held.
+    /// Merges an entry of a snapshot while the node serves, unless the key has changed here; returns whether it is held.
     package func refill(
         key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata, stored: Span<UInt8>, at wall: WallTime
     ) -> Bool {

@@ -5,30 +5,30 @@ package import GridReplication
 package import GridStore
 package import GridVersioning
 
-/// Reads of this node's own memory, on the thread of whoever asks.
+/// Reads of this node's own memory, on the caller's thread.
 extension Replica {
     /// What a read of this node's own memory found.
     package enum LocalVisit: Sendable {
         case visited
-        /// This node owns the key and would know of an entry.
+        /// This node owns the key, and knows that it has no value.
         case missing
         /// Other nodes have to be asked.
         case elsewhere
 
-        /// Whether nobody else has to be asked.
+        /// Whether the result is final, so that no other node has to be asked.
         package var isAnswer: Bool { self != .elsewhere }
     }
 
-    /// Hashes a key, once for all that is done with it.
+    /// Hashes a key once, for all later operations on it.
     package func fingerprint(of key: Span<UInt8>) -> KeyFingerprint { store.fingerprint(of: key) }
 
-    /// The same if this node owns the key.
+    /// Hashes a key; `nil` unless this node owns it.
     package func fingerprint(ofOwned key: Span<UInt8>) -> KeyFingerprint? {
         let fingerprint = store.fingerprint(of: key)
         return owns(fingerprint.slot) ? fingerprint : nil
     }
 
-    /// Has the processor fetch what is about to be read or written.
+    /// Prefetches into the CPU cache what is about to be read or written.
     package func prefetch(_ fingerprints: Span<KeyFingerprint>) { store.prefetch(fingerprints) }
 
     /// Calls `body` with the value of a live entry that this node owns; `hasPassed` says whether an expiry has been reached.
@@ -70,7 +70,7 @@ extension Replica {
     /// The version under which this node holds exactly this value, in its store or near cache; it does not count as a read.
     package func version(holding value: [UInt8], forKey key: Span<UInt8>, at wall: WallTime) -> Version? {
         let slot = KeySlot(of: key)
-        // A version keeps its value, so the monotonic clock need not be asked about the lease.
+        // A version always has the same value, so the lease need not be checked against the monotonic clock.
         var entry = servingCopy(ofKey: key, at: .zero) { $0 <= wall }?.entry
         if owns(slot), let form = answer(forKey: key, in: slot).form,
             case .found(let held) = answer(from: form, ofKey: key, at: wall)
@@ -80,7 +80,7 @@ extension Replica {
         return entry?.value == value ? entry?.version : nil
     }
 
-    /// The same for a part of the value, with what else is known of the entry.
+    /// Calls `body` with a part of the value of a live entry that this node owns, and with the entry's outline.
     package func visitLocalEntry(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, part: ValuePart = .whole, at wall: WallTime,
         _ body: (Span<UInt8>, EntryOutline) -> Void
@@ -90,7 +90,7 @@ extension Replica {
         }
     }
 
-    /// A copy of the entry of `key`, or that there is none; `nil` when other nodes have to be asked.
+    /// A copy of the entry of `key`, or a miss; `nil` when other nodes have to be asked.
     package func localAnswer(
         forKey key: Span<UInt8>, _ known: KeyFingerprint? = nil, part: ValuePart = .whole, at wall: WallTime
     ) -> CacheAnswer? {
@@ -110,7 +110,7 @@ extension Replica {
         _ key: Span<UInt8>, in slot: KeySlot, _ hasPassed: (WallTime) -> Bool, lookUp: () -> ValueVisit
     ) -> LocalVisit {
         guard readable.contains(slot) else { return .elsewhere }
-        // Looked up before the store: what a hand-over brings in between must not be reported as missing.
+        // Read before the store, so that an entry which a handoff brings in between is not reported as missing.
         let isSynced = isSynced(slot)
         // The handoff may bring an older value before the one that this node has written meanwhile.
         guard _fastPath(isSynced) || hasPassed(recentWrites.end(of: key, in: store)) else {
@@ -118,19 +118,19 @@ extension Replica {
         }
         switch lookUp() {
         case .found: return .visited
-        // Whoever is asked next says that a collection has no value.
+        // The caller's slower path reports that the key holds a collection.
         case .collection: return .elsewhere
         case .missing: break
         }
-        // An invalid key is no miss; whoever is asked next says what is wrong with it.
+        // An invalid key is not a miss; the caller's slower path reports the error.
         guard Self.isValid(keyByteCount: key.count) else { return .elsewhere }
         if isSynced, snapshots.hold != .restoring { return .missing }
-        // A deletion or an expiry that is known here is an answer; a value that came just now is not a miss.
+        // A known delete or expiry is a miss even in an unsynced slot; a value that has arrived just now is not.
         guard let held = store.metadata(forKey: key, in: slot) else { return .elsewhere }
         return held.isTombstone || held.expiry.map(hasPassed) ?? false ? .missing : .elsewhere
     }
 
-    /// What a user is told of an entry of `key` that an owner holds.
+    /// The client's answer for an entry of `key` that an owner holds.
     func answer(from form: StoredForm, ofKey key: Span<UInt8>, at wall: WallTime) -> CacheAnswer {
         guard form.metadata.isLive(at: wall), !isFenced(form, ofKey: key) else { return .missing }
         let maximum = store.configuration.maximumValueByteCount
@@ -155,7 +155,7 @@ extension Replica {
         nearCopy(ofKey: key, at: now.instant) { $0 <= now.wall }
     }
 
-    /// The same for a caller that has not read the wall clock.
+    /// The near copy of a key, for a caller that has not read the wall clock.
     package func nearCopy(ofKey key: Span<UInt8>, at now: Instant, hasPassed: (WallTime) -> Bool)
         -> FoundEntry?
     {
@@ -173,12 +173,12 @@ extension Replica {
 
     /// What this node answers a peer, or itself, about a key.
     ///
-    /// With the time `readAt` it counts as a read at that time, so that eviction and statistics know of it.
+    /// With `readAt`, the lookup counts as a read at that time for eviction and statistics.
     package func answer(
         forKey key: Span<UInt8>, in slot: KeySlot, readAt wall: WallTime? = nil,
         extent: CollectionExtent = .outline
     ) -> ReplicaAnswer {
-        // Looked up before the store, for the same reason as above.
+        // Read before the store, so that an entry which a handoff brings in between is not reported as missing.
         let isSynced = isSynced(slot)
         var answer = ReplicaAnswer.nothing(isSynced: isSynced)
         store.visitStoredEntry(forKey: key, in: slot, readAt: wall, extent: extent) { metadata, stored in

@@ -7,20 +7,20 @@ import GridStore
 import GridVersioning
 private import Synchronization
 
-/// How others learn what was accepted here.
+/// Sending the writes that this node has accepted to other members.
 extension Replica {
-    /// A member that is no owner reads a key of this node, and will keep a copy.
+    /// Records that a member which does not own the key is reading it, and will keep a near copy.
     func willBeCopied(_ key: Span<UInt8>, by holder: Outbox) {
         copyHolders.add(holder, ofKey: key, in: store)
     }
 
-    /// Puts the news for those who keep copies into their outboxes; no shard may be locked.
+    /// Puts the pending invalidations of near copies into the outboxes; the caller must not hold a shard's lock.
     @inline(__always)
     func sendInvalidations(waking woken: inout [Outbox]) {
         if _slowPath(copyHolders.hasInvalidations) { sendAllInvalidations(waking: &woken) }
     }
 
-    /// The same; when it returns, the outboxes also have the news that another thread was just putting there.
+    /// Puts the pending invalidations into the outboxes, and waits for those that another thread is putting there.
     func sendAllInvalidations(waking woken: inout [Outbox]) {
         woken += copyHolders.send(to: ownership.outboxes) { nextVersion(at: clock.latest.wall) }
     }
@@ -56,7 +56,7 @@ extension Replica {
             if admission == .wakesFlusher, let outbox { woken.append(outbox) }
             if admission == .full { full = outbox } else { isTaken = true }
         }
-        // Once the entry is in the outboxes of an ownership, whoever publishes the next one takes care of it.
+        // Once the entry is in the outboxes of the current ownership, the next change of ownership reroutes it.
         func isOutdated() -> Bool {
             latest.isReplaced.load(ordering: .acquiring) && exchange(&latest, with: ownership) !== latest
         }
@@ -78,7 +78,7 @@ extension Replica {
         woken += latest.tellOfGap(in: write.slot)
     }
 
-    /// Without an outbox the owner is this node.
+    /// Queues a write for one owner; `outbox` is `nil` when that owner is this node.
     @inline(__always)
     private func enqueue(_ write: AcceptedWrite, key: Span<UInt8>, into outbox: Outbox?) -> Outbox.Admission {
         guard let form = write.carried else {
@@ -91,7 +91,7 @@ extension Replica {
         return admission
     }
 
-    /// An outbox is full: its owner will not get this write from here.
+    /// Records that an owner will not get this write from here, because its outbox is full.
     func refuse(_ version: Version) {
         counters.count(.copyAbandoned)
         refusedCopies.note(version)

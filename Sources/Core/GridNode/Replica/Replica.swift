@@ -24,7 +24,7 @@ package final class Replica: Sendable {
     package let nearCache: NearCache
     package let decodedValues: DecodedValues
     let copyHolders: CopyHolders
-    /// What changes, for those who keep copies outside of the cluster.
+    /// Reports changes to clients that keep copies outside of the cluster.
     package let changeWatch: ChangeWatch
     package let waits: KeyWaits
     package let tags: TagKeeper
@@ -94,18 +94,18 @@ package final class Replica: Sendable {
     /// The ownership that was published last.
     package var ownership: Ownership { slots.ownership }
 
-    /// What happened here since the start.
+    /// The counters since the node started.
     package var statistics: ReplicaStatistics { counters.statistics }
 
-    /// Makes every further request of this node's users fail: it has handed over, or another process has its name.
+    /// Makes every further client request fail, because the node has handed off or another process has its name.
     ///
     /// Nothing is read from this node's own memory any more, except by peers.
     package func refuseRequests() { slots.advance(by: .refuseRequests) }
 
-    /// Decides no more changes, for users or for peers.
+    /// Stops executing changes as a primary, for clients and for peers.
     package func resign() { primaryState.resign() }
 
-    /// From now on `observer` hears what happens to entries in the store, beside all that did before.
+    /// Adds an observer of the events of entries in the store.
     ///
     /// What the store removes by itself is then a change for the ``changeWatch``, too.
     package func observeEntries(_ observer: @escaping EntryEvent.Observer) {
@@ -118,12 +118,12 @@ package final class Replica: Sendable {
         }
     }
 
-    /// Ends what is overdue, and tells the store what a sweep has to keep; returns the time that a sweep is to go by.
+    /// Ends overdue holds and locks, and tells the store what a sweep has to keep; returns the time for that sweep.
     ///
     /// It belongs on the thread of the control plane, whose placement it depends on.
     package func prepareSweep(at now: Moment) -> WallTime {
         primaryState.endHolds(at: now.instant)
-        // Before it takes part, a node does not know what time it is for others.
+        // Until a node has joined, it does not know the cluster's time.
         let wall = ownership.localIndex == nil ? now.wall : followClock(at: now)
         locks.expire(at: now.instant)
         primaryState.covered.expire(at: now.instant)
@@ -155,7 +155,7 @@ package final class Replica: Sendable {
         return result
     }
 
-    /// Does both, for a driver with one thread.
+    /// Prepares and runs a sweep, for a driver with one thread.
     package func sweep(budget: Int, at now: Moment) -> SweepResult {
         continueSweep(budget: budget, at: Moment(instant: now.instant, wall: prepareSweep(at: now)))
     }
@@ -173,7 +173,7 @@ package final class Replica: Sendable {
         decodedValues.removeAll(unusedInSegment: segment)
     }
 
-    /// Keeps tombstones five times as long until `end`: former owners have yet to offer what they hold, and may not know of them.
+    /// Keeps tombstones five times as long until `end`, because former owners may still offer values that they delete.
     ///
     /// A tombstone can arrive when it is older than its grace period already, from an owner that kept it for this node.
     func awaitOffers(until end: Instant) {
@@ -181,7 +181,7 @@ package final class Replica: Sendable {
         store.awaitOffers(!slots.isAlone)
     }
 
-    /// Lets stamps follow the wall clock as far as it is believed; returns what time it is.
+    /// Advances the limit for timestamps to the trusted wall clock time, and returns that time.
     @discardableResult
     func followClock(at now: Moment) -> WallTime {
         time.follow(at: now, isAlone: ownership.table.members.count < 2)
@@ -213,13 +213,13 @@ package final class Replica: Sendable {
             isSoleCopy: ownership.table.members.count == 1 && completeness.absentees.isEmpty)
     }
 
-    /// Whether entries may be on their way to new owners, or members may differ in whom they take for a primary.
+    /// Whether entries may be on their way to new owners, or members may disagree on a primary.
     package func isRebalancing(at now: Instant) -> Bool {
         now.nanoseconds < offersEnd.load(ordering: .relaxed) || isLeaving
             || ownership.outboxes.contains { $0?.isHandingOff == true }
     }
 
-    /// Whether somebody takes part or is gone whom the published ownership does not reflect.
+    /// Whether a member has joined or gone since the published ownership was computed.
     var isPlacementDue: Bool {
         get { placementDue.load(ordering: .acquiring) }
         set { placementDue.store(newValue, ordering: .releasing) }
@@ -228,15 +228,15 @@ package final class Replica: Sendable {
     @inline(__always)
     package func owns(_ slot: KeySlot) -> Bool { slots.owned.contains(slot) }
 
-    /// Whether this node decides every change of keys in these slots, and so can make changes of all of them together.
+    /// Whether this node is the primary of all these slots, and can lock them for one atomic change.
     package func decidesTogether(_ slots: [KeySlot], under ownership: Ownership) -> Bool {
         JointUpdate(of: store).canLock(slotCount: slots.count) && slots.allSatisfy(ownership.isPrimary)
     }
 
     /// Whether peers may take this node for an owner of the slot.
     ///
-    /// One that hands over, to leave, places the slots without itself before the others do. It keeps what they send and passes
-    /// it on. One that has not joined has no view of its own, and keeps everything until it has one.
+    /// A leaving node drops itself from the placement before its peers do, so it keeps and relays what they send. A node that has
+    /// not joined has no placement, and keeps everything until it has one.
     func countsAsOwner(of slot: KeySlot) -> Bool {
         guard !owns(slot), !isLeaving else { return true }
         let ownership = ownership
@@ -249,23 +249,23 @@ package final class Replica: Sendable {
 
     // MARK: Requests
 
-    /// Whether the node takes requests of its users.
+    /// Whether the node accepts client requests.
     @inline(__always)
     package var acceptsRequests: Bool { slots.lifecycle.acceptsRequests }
 
-    /// The same, and no snapshot keeps them waiting.
+    /// Whether the node accepts client requests, and no snapshot is holding them back.
     @inline(__always)
     package var servesUsers: Bool { acceptsRequests && snapshots.hold == .none }
 
     var isLeaving: Bool { slots.lifecycle.isLeaving }
 
-    /// Requires that the node takes requests of its users.
+    /// Throws unless the node serves clients.
     package func checkIsServing() throws(OperationFailure) {
         guard !servesUsers else { return }
         throw acceptsRequests && snapshots.hold == .restoring ? .notReady : .shuttingDown
     }
 
-    /// Requires that the key is neither empty nor too long.
+    /// Throws if the key is empty or too long.
     func check(key: [UInt8]) throws(OperationFailure) {
         if let problem = Self.problem(withKey: key) { throw problem }
     }

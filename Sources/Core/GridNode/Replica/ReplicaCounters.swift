@@ -16,7 +16,7 @@ package struct ReplicaStatistics: Hashable, Sendable {
     package var abandonedCopyCount: UInt64 = 0
     /// Writes whose answers were held back, because an owner was far behind.
     package var slowedWriteCount: UInt64 = 0
-    /// Entries that one of two owners lacked or held an older version of, as this node found; hand-overs to new owners do not count.
+    /// Entries that this node found missing or outdated at one of two owners; handoffs to new owners do not count.
     package var repairedEntryCount: UInt64 = 0
     /// Slots that were sent whole, because they were too large or too different to compare with a member of an older release.
     package var uncomparedSlotCount: UInt64 = 0
@@ -31,7 +31,7 @@ final class ReplicaCounters: Sendable {
         case slotUncompared
     }
 
-    /// One for each event.
+    /// One counter for each `Event`.
     private let counts = InlineArray<9, Atomic<UInt64>> { _ in Atomic(0) }
 
     @inline(__always)

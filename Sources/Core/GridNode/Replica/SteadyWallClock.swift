@@ -1,39 +1,40 @@
 import GridDeterminism
 
-/// The wall clock for what cannot be taken back, such as stamping a write or dropping a value that has expired.
+/// A wall clock that ignores unconfirmed jumps ahead, for irreversible steps such as stamping a write or expiring a value.
 ///
-/// A clock that is set ahead by mistake is often right again a moment later. So a jump ahead counts only when stamps of others show
-/// that they have made it, too. A node that is alone believes it when the clock has kept to it for a while. Until then time goes on as
-/// the monotonic clock says.
+/// A clock that is set ahead by mistake is often corrected a moment later. So a jump ahead counts only when the timestamps of
+/// other members show the same jump. A node that is alone accepts a jump once it has lasted for `patience`. Until then, time
+/// advances by the monotonic clock.
 ///
-/// A machine that wakes from a suspend sees the same jump, because its monotonic clock stood still. That counts at once if the operating
-/// system reports the suspend. A hypervisor can stop a machine unnoticed, and then only the stamps of others tell.
+/// A machine that wakes from a suspend sees the same jump, because its monotonic clock stood still. That jump counts at once if
+/// the operating system reports the suspend. A hypervisor can stop a machine without a report, and then only the timestamps of
+/// other members confirm it.
 struct SteadyWallClock: Sendable {
     /// How far the two clocks may differ from one reading to the next.
     private static let tolerance = Duration.seconds(1)
-    /// For how long a jump must last before others are told of it, and before a node that is alone believes it.
+    /// How long a jump must last before the node announces it to others or, if it is alone, accepts it.
     private static let patience = Duration.seconds(60)
-    /// The same for a clock that was ahead of the cluster when this node joined: the others may be the ones who are wrong.
+    /// The shorter wait for a clock that was already ahead when this node joined, because the others may be wrong.
     private static let patienceAtStart = Duration.seconds(3)
 
-    /// The last reading that was believed.
+    /// The last accepted reading.
     private var base: Moment?
     private var jumpedAt: Instant?
     private var wasConfirmed = false
     /// For how long the machine has been suspended in all, by the latest report.
     private var totalSuspension: Duration?
-    /// The part of that which no reading has accounted for.
+    /// The part of `totalSuspension` that no reading has accounted for yet.
     private var newSuspension = Duration.zero
-    /// The ``stampLimit`` when the wall clock was last believed; stamps up to there may be this node's own.
+    /// The ``stampLimit`` at the last accepted reading; timestamps up to it may be this node's own, and confirm nothing.
     private var ownLimit: WallTime?
-    /// How much time is believed to have passed that the monotonic clock has not counted.
+    /// The accepted time that the monotonic clock has not counted.
     private(set) var skippedTime = Duration.zero
     /// Up to which time writes may be stamped until the next reading.
     private(set) var stampLimit = WallTime.maximum
 
-    /// What time it is at `now`.
+    /// The trusted wall clock time at `now`.
     ///
-    /// `stamped`: the time of the latest stamp that is known here. Before the first reading only others can have given one.
+    /// `stamped` is the time of the latest timestamp known here. Before the first reading it can only come from other members.
     mutating func reading(at now: Moment, stamped: WallTime, isAlone: Bool) -> WallTime {
         if base == nil, stamped.milliseconds > 0 { base = Moment(instant: now.instant, wall: stamped) }
         let expected = expectedTime(at: now)
@@ -42,7 +43,7 @@ struct SteadyWallClock: Sendable {
         let proven = max(expected + newSuspension, isOwn ? expected : stamped)
         newSuspension = .zero
         let isConfirmed = now.wall <= proven + Self.tolerance || isAlone && hasJumpLasted(at: now.instant)
-        // A wall clock that wakes up wrong is never confirmed, and yet the time that is proven has passed.
+        // Even if the wall clock is wrong after a suspend and is never confirmed, the proven time has passed.
         let latest = isConfirmed ? now.wall : proven
         let hasSkipped = latest > expected + Self.tolerance
         if hasSkipped { skippedTime += latest.elapsed(since: expected) }
@@ -58,16 +59,16 @@ struct SteadyWallClock: Sendable {
         return now.wall
     }
 
-    /// The operating system says for how long the machine has been suspended since it started; returns whether a reading is due.
+    /// Records the operating system's total of the time suspended since boot; returns whether a reading is due.
     mutating func noteSuspension(total: Duration) -> Bool {
         let known = totalSuspension ?? total
         totalSuspension = max(known, total)
         newSuspension += max(.zero, total - known)
-        // The first reading has to wait until the node takes part.
+        // The first reading has to wait until the node has joined.
         return base != nil && newSuspension > Self.tolerance / 2
     }
 
-    /// What others are told: a jump that lasts, too, so that those who have made it as well can confirm it.
+    /// The time to announce to other members; it includes a lasting jump, so that those with the same jump can confirm it.
     func announcement(at now: Moment) -> WallTime {
         let patience = wasConfirmed ? Self.patience : Self.patienceAtStart
         return jumpedAt.map { now.instant < $0 + patience } ?? false ? expectedTime(at: now) : now.wall

@@ -13,7 +13,7 @@ package final class Timekeeper: Sendable {
         self.primaryState = primaryState
     }
 
-    /// Lets stamps follow the wall clock as far as it is believed; returns what time it is.
+    /// Advances the limit for timestamps to the trusted wall clock time, and returns that time.
     func follow(at now: Moment, isAlone: Bool) -> WallTime {
         let (wall, hasSkipped) = steady.withLock { steady in
             let skipped = steady.skippedTime
@@ -21,18 +21,19 @@ package final class Timekeeper: Sendable {
             clock.limit(to: steady.stampLimit)
             return (wall, steady.skippedTime > skipped)
         }
-        // The stall watch has doubted with a stamp from before the suspend, which an old answer to a poll can exceed.
+        // The stall watch raised its doubt with a timestamp from before the suspend, which an old response to a replica query can
+        // exceed. So raise the doubt again with a current one.
         if hasSkipped, primaryState.hasRivals { primaryState.doubt(nil, at: clock.stamp(at: wall)) }
         return wall
     }
 
-    /// The operating system says for how long the machine has been suspended since it started.
+    /// Records the operating system's total of the time suspended since boot.
     package func noteSuspension(total: Duration, at now: Moment) {
         guard steady.withLock({ $0.noteSuspension(total: total) }) else { return }
         _ = follow(at: now, isAlone: false)
     }
 
-    /// The monotonic clock plus the time that it has missed, as far as ``follow(at:isAlone:)`` has believed that.
+    /// The monotonic clock plus the time that it has missed, as far as ``follow(at:isAlone:)`` has accepted that.
     func continuousTime(at now: Instant) -> Instant { now + steady.withLock { $0.skippedTime } }
 
     /// What other members are told of this node's clock.

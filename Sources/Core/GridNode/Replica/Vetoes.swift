@@ -7,12 +7,12 @@ import GridVersioning
 
 /// Which values this node rules out, because it may have evicted a change that replaced them before every owner had it.
 ///
-/// A veto is a packed stamp, and zero for none. It applies to a key that this node lacks: a copy that is no newer has to go. Comparisons,
-/// handoffs and polls all ask here; see <doc:StaleCopies>.
+/// A veto is a packed timestamp, and zero for none. It applies to a key that this node lacks: another owner must drop a copy that
+/// is no newer than the veto. Comparisons, handoffs and replica queries all use this type; see <doc:Replication>.
 struct Vetoes {
     let replica: Replica
 
-    /// The eviction stamp of a slot; it counts for nothing where this node has refused keys that must not be evicted.
+    /// The eviction stamp of a slot; zero if the slot is incomplete, because this node has refused keys that must not be evicted.
     func stamp(in slot: KeySlot) -> UInt64 {
         replica.slots.isIncomplete(slot) || !replica.store.hasEvicted(near: slot)
             ? 0 : replica.store.evictedStamp(in: slot)
@@ -42,7 +42,7 @@ struct Vetoes {
         }
     }
 
-    /// A primary may have evicted a change that only a leaver has confirmed; a copy of the evicted version itself is good.
+    /// The veto for an evicted change that only a leaving member has confirmed; a copy of that version itself stays valid.
     private func vetoAfterLeave(in slot: KeySlot) -> UInt64 {
         let evicted = stamp(in: slot)
         let isOpen = replica.recentLeaves.mayBeUnderWay(
@@ -74,7 +74,7 @@ struct Vetoes {
             }
     }
 
-    /// Whether that may be so for any slot.
+    /// Whether this node may have a veto in any slot.
     var mayHaveAny: Bool {
         replica.store.hasEvicted && replica.ownership.outboxes.contains { $0?.missed.slots.isEmpty == false }
     }

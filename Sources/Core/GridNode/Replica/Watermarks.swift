@@ -4,13 +4,14 @@ import GridPlacement
 import GridReplication
 import GridVersioning
 
-/// What this node tells owners about the writes that it accepted for them.
+/// Computes the watermarks, which tell owners how far this node's writes have been delivered to them.
 struct Watermarks {
     let replica: Replica
 
-    /// Has everything compared that this node holds of another member's slots, unless that was begun after `stamp` already.
+    /// Queues a comparison of all that this node holds of a member's slots, unless one has begun since `stamp`.
     ///
-    /// That includes leftovers: a member that has left may have handed its entries to this node, under another placement.
+    /// That includes slots that this node does not own: a member that has left may have handed their entries to it under another
+    /// placement.
     func compare(with outbox: Outbox, since stamp: HybridTimestamp, at wall: WallTime) -> Outbox.Admission {
         let ownership = replica.ownership
         guard let peer = ownership.table.index(of: outbox.peer) else { return .queued }
@@ -20,9 +21,9 @@ struct Watermarks {
             since: stamp, at: replica.clock.stamp(at: wall))
     }
 
-    /// What this node says to the owner behind `outbox`.
+    /// The watermark for the owner behind `outbox`.
     func watermark(for outbox: Outbox, at wall: WallTime) -> Watermark {
-        // Read first: whoever joins through this node from now on stamps his writes later.
+        // Read the clock first: a member that joins through this node afterwards gives its writes later timestamps.
         let now = replica.clock.stamp(at: wall)
         let ownership = replica.ownership
         guard !replica.isPlacementDue, ownership.outboxes.contains(where: { $0 === outbox }),
@@ -35,7 +36,7 @@ struct Watermarks {
             delivered: delivered, compared: compared)
     }
 
-    /// How far the writes have got that this node accepted, or `nil` while nobody can say.
+    /// How far this node's writes have been delivered; `nil` while a placement is due or refused copies are in transit.
     func progress(at wall: WallTime) -> HorizonAgreement.Progress? {
         let now = replica.clock.stamp(at: wall)
         let ownership = replica.ownership

@@ -5,7 +5,7 @@ package import GridReplication
 package import GridVersioning
 private import Synchronization
 
-/// Records the keys that somebody changes or tries to change at this node, so that a snapshot can supply the others later.
+/// Records the keys that clients change or try to change at this node, so that a snapshot can supply the other keys later.
 ///
 /// Tombstones cannot do that: they are collected and evicted, and an `HDEL` or a `SET … XX` of a missing key leaves none.
 package struct ChangedKeys: ~Copyable, Sendable {
@@ -20,7 +20,7 @@ package struct ChangedKeys: ~Copyable, Sendable {
     private static var stripeCount: Int { 64 }
 
     private let stripes = InlineArray<64, Locked<Stripe>> { _ in Locked(Stripe()) }
-    /// Packed; the maximum while nothing is recorded.
+    /// The packed timestamp after which an entry from a handoff or repair counts as a change; `.max` while not recording.
     private let since = Atomic(UInt64.max)
     private let placed = Locked((present: [NodeID](), former: [NodeID]()))
 
@@ -41,6 +41,8 @@ package struct ChangedKeys: ~Copyable, Sendable {
     }
 
     /// Begins or continues to record; an entry of a handoff or a repair counts as a change if it is stamped after `stamp`.
+    ///
+    /// So the record misses an earlier write if an overflowing outbox dropped it, and a repair delivers it later.
     package func record(since stamp: HybridTimestamp) { since.store(stamp.packed, ordering: .releasing) }
 
     /// Whether an entry of a peer counts as a change by its stamp alone.
@@ -53,7 +55,7 @@ package struct ChangedKeys: ~Copyable, Sendable {
         placed.withLock { $0.former = [] }
     }
 
-    /// Runs `store` unless the key has changed; no change of it is decided meanwhile.
+    /// Runs `store` unless the key has changed; changes of the key wait until it returns.
     package func ifUnchanged(_ key: Span<UInt8>, _ store: () -> Void) {
         let place = KeyFilter.Place(of: key)
         let (number, index) = (place.index % Self.stripeCount, place.index / Self.stripeCount)
@@ -92,7 +94,7 @@ package struct ChangedKeys: ~Copyable, Sendable {
         if isRecent(stamp) { note(key) }
     }
 
-    /// The slots have been placed on these members.
+    /// Records the members that own slots under a new placement.
     func note(hosts: [NodeID]) {
         placed.withLock { placed in
             if isRecording { placed.former = (placed.former + placed.present).filter { !hosts.contains($0) } }

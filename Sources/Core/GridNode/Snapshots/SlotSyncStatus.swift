@@ -6,9 +6,9 @@ package import GridStore
 package import GridVersioning
 private import Synchronization
 
-/// The members that own slots, as this node sees them at one moment; guests make no difference to it.
+/// The members that own slots (the hosts), as this node sees them at one moment; members of weight 0 (guests) do not count.
 package struct SlotSyncStatus: Sendable {
-    /// In the same order at every member.
+    /// The members that own slots, in the same order at every member.
     package let hosts: [NodeID]
     /// This node's index among the hosts.
     package let position: Int
@@ -27,10 +27,10 @@ package struct SlotSyncStatus: Sendable {
         memberCount = ownership.table.members.count
     }
 
-    /// The same at members that see the same hosts.
+    /// A hash of the hosts, which is equal at members that see the same ones.
     package var fingerprint: UInt64 { StableHash(of: hosts).value }
 
-    /// Whether the slots have not been placed anew since.
+    /// Whether the placement is still the current one.
     package var isCurrent: Bool { !ownership.isReplaced.load(ordering: .acquiring) }
 
     package var ownedSlots: SlotSet { ownership.localSlots }
@@ -55,10 +55,10 @@ extension StableHash {
 }
 
 extension Replica {
-    /// Whether no change of the members waits to be placed.
+    /// Whether the placement reflects every known change of the membership.
     package var isSteady: Bool { !isPlacementDue }
 
-    /// Takes what this node holds of its slots for all that there is.
+    /// Marks all owned slots as synced, without waiting for a handoff.
     package func syncOwnedSlots() { slots.settleEverything() }
 
     /// Takes over the fences of a snapshot whose stamps end at `end`; returns `false` when that is too far ahead of the clock.

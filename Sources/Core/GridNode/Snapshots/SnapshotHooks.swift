@@ -5,17 +5,17 @@ import GridMembership
 import GridStore
 private import Synchronization
 
-/// What a node does for a snapshot service: it keeps users waiting, passes on questions of peers, and takes back a restore.
+/// The node's part in snapshots: it refuses clients, passes the polls of peers to the service, and undoes a mistaken restore.
 package final class SnapshotHooks: Sendable {
-    /// Why the users of this node are refused; peers are served all the same.
+    /// Why this node refuses clients; it serves peers all the same.
     package enum Hold: UInt8, AtomicRepresentable, Sendable {
         case none
-        /// No deletion is forgotten meanwhile.
+        /// A restore is under way; the store keeps all tombstones, because members of weight 0 may already delete keys.
         case restoring
         case saving
     }
 
-    /// Which entries came from a snapshot, and who would prove that restoring them was a mistake.
+    /// Identifies the restored entries, and the members whose presence would show that the restore was a mistake.
     ///
     /// A member that was running before the restore belongs to a cluster that has lived on, and may have deleted them.
     package struct Provenance: Hashable, Sendable {
@@ -70,7 +70,9 @@ package final class SnapshotHooks: Sendable {
 
     func answer(_ question: [UInt8]) -> [UInt8] { state.withLock { $0 }.respond?(question) ?? [] }
 
-    /// To be called before the slots are placed on a new member, so that it is offered nothing that it has deleted.
+    /// Discards the restored entries if `member` is a survivor of the earlier cluster.
+    ///
+    /// Call it before computing a placement with that member, so that no handoff brings it keys that it has deleted.
     func meet(_ member: Member) {
         let isSurvivor = state.withLock { state in
             guard let first = state.provenance?.firstEpoch, member.id.epoch < first, member.state.isLive,

@@ -9,8 +9,9 @@ import GridWire
 
 /// Anti-entropy for the fences of tags: brings them to members that have joined, have come back, or have missed an invalidation.
 ///
-/// One plane of a node does it, once the node has a fence. It sends the digest of all fences; the peer answers with those of its
-/// segments if it differs, and is sent the segments that differ, a few at a time. Every second one more member is asked in turn.
+/// One data plane of a node runs it, once the node has a fence. It sends one digest of all fences. If the peer's differs, the
+/// peer answers with the digests of its segments, and this node sends the segments that differ, a few at a time. The node does
+/// that at once with a member that has joined or missed an invalidation, and with one other member each second.
 struct FenceExchange: ~Copyable {
     /// One walk through all segments with one member.
     private struct Pass: Sendable {
@@ -22,7 +23,7 @@ struct FenceExchange: ~Copyable {
 
     private static let interval = Duration.milliseconds(250)
     private static let intervalsPerTurn = 4
-    /// They take 280 KB at most.
+    /// The number of segments in one message, which then takes at most 280 KB.
     private static let segmentsAtOnce = 16
 
     private(set) var nextDeadline = Instant.distantFuture
@@ -39,7 +40,7 @@ struct FenceExchange: ~Copyable {
         timeout = configuration.batchTimeout
     }
 
-    /// Takes up the exchange if there is a fence now, and no other plane has done so.
+    /// Starts the exchange on this data plane if the node has a fence, and no other plane has started it.
     mutating func claim(at now: Moment) {
         if replica.tags.claimExchange() { nextDeadline = now.instant + Self.interval }
     }
@@ -93,7 +94,7 @@ struct FenceExchange: ~Copyable {
         send(segments.flatMap(replica.tags.fences.fences(ofSegment:)), to: peer, over: &rpc, at: now)
     }
 
-    /// A member cannot answer: its pass begins again.
+    /// Restarts the pass with a member that cannot answer.
     mutating func fail(_ peer: NodeID) {
         if let index = passes.firstIndex(where: { $0.peer == peer }) { passes[index] = Pass(peer: peer) }
     }
@@ -111,7 +112,7 @@ struct FenceExchange: ~Copyable {
                     tag: try reader.readUInt64(), stamp: HybridTimestamp(packed: try reader.readUInt64()),
                     isFloor: try reader.readUInt8() != 0))
         }
-        // What is too far ahead of the clock comes again in a later turn.
+        // Fences that are too far ahead of the clock are refused, and a later pass brings them again.
         _ = replica.tags.raise(fences, at: now.wall)
         claim(at: now)
         let own = replica.tags.fences.digests

@@ -9,21 +9,21 @@ import GridWire
 
 /// Raises the fences of tags at every member, as a rule in one round trip and whatever the number of entries.
 ///
-/// Each member answers with the latest basis that it has seen for these tags. Only if one is above the fence, because a clock is
-/// ahead or a write came meanwhile, a second round raises the fence above it. A member that is silent is left to ``FenceExchange``.
+/// Each member answers with the latest basis that it has seen for these tags. If one is above the fence, because a clock is ahead
+/// or a write came meanwhile, a second round raises the fence above it. A silent member gets the fence from ``FenceExchange``.
 struct InvalidationCoordinator: ~Copyable {
     typealias Key = GenerationalTable<Invalidation>.Key
 
     struct Invalidation: Sendable {
         let id: ClusterQueryID
         let tags: [TagID]
-        /// Until when a round is repeated while members differ in who takes part.
+        /// Until when a round is repeated while members disagree on the membership.
         let patienceEndsAt: Instant
         let endsAt: Instant
         var stamp: HybridTimestamp
         var round: PeerRound
         var latestBasis = HybridTimestamp.zero
-        /// Whether the stamp is above all that a whole round has told.
+        /// Whether `stamp` is above every basis that a complete round has reported.
         var isRaised = false
         var isViewDisputed = false
         var isClockRefused = false
@@ -81,7 +81,7 @@ struct InvalidationCoordinator: ~Copyable {
         advance(key, isOnTime: false, over: &rpc, at: now)
     }
 
-    /// A member cannot answer.
+    /// Records that a member cannot answer.
     mutating func fail(_ node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment) {
         _ = invalidations.update(key) { $0.round.giveUp(node, over: &rpc) }
         advance(key, isOnTime: false, over: &rpc, at: now)
@@ -108,7 +108,7 @@ struct InvalidationCoordinator: ~Copyable {
 
     // MARK: Private
 
-    /// Goes on as far as it can; a disputed round is repeated only `isOnTime`, which leaves members the time to agree.
+    /// Advances an invalidation; a disputed round is repeated only on a timer (`isOnTime`), which gives members time to agree.
     private mutating func advance(_ key: Key, isOnTime: Bool, over rpc: inout PeerRPC, at now: Moment) {
         guard var invalidation = invalidations[key] else { return }
         var mayRepeat = isOnTime
@@ -119,7 +119,7 @@ struct InvalidationCoordinator: ~Copyable {
             replica.tags.noteMissed(by: round.ownership.nodes(round.missed))
             let isDisputed =
                 invalidation.isViewDisputed || replica.isPlacementDue || round.ownership !== replica.ownership
-            // A member without slots may end at any time, and its fences with it.
+            // Fail if no owner has the fence: a member without slots may exit at any time, and its fences would be lost.
             let hosts = round.ownership.hosts
             if round.ownership.isGuest, hosts.allSatisfy(round.missed.contains) {
                 let failure = OperationFailure.ownersUnreachable(
@@ -175,7 +175,7 @@ struct InvalidationCoordinator: ~Copyable {
         }
     }
 
-    /// A member that knows no labels is sent no entry that has one.
+    /// A round of the members that support labels; the others are never sent a tagged entry.
     private func round(over rpc: borrowing PeerRPC) -> PeerRound {
         let ownership = replica.ownership
         var nodes: [UInt16] = []

@@ -5,7 +5,7 @@ package import GridStore
 import GridVersioning
 private import Synchronization
 
-/// The fences of tags at this node, and those who have to hear when one rises; all threads share it.
+/// The tag fences of this node, and the observers to notify when one rises; all threads share it.
 package final class TagKeeper: Sendable {
     package let fences: TagFences
 
@@ -34,7 +34,7 @@ package final class TagKeeper: Sendable {
         return label
     }
 
-    /// Joins fences with those that are known; returns `false`, having done nothing, when they are too far ahead of the clock.
+    /// Merges fences into the known ones; returns `false`, having done nothing, when they are too far ahead of the clock.
     func raise(_ raised: [TagFences.Fence], at wall: WallTime) -> Bool {
         guard let latest = raised.lazy.map(\.stamp).max() else { return true }
         guard (try? clock.observe(latest, at: wall)) != nil else { return false }
@@ -42,7 +42,7 @@ package final class TagKeeper: Sendable {
         guard !risen.isEmpty else { return true }
         invalidations.add(UInt64(risen.count), ordering: .relaxed)
         waits.noteInvalidation(of: risen.compactMap { TagID(rawValue: $0.tag) })
-        // Clients that keep copies do not know their tags.
+        // Clients that keep copies do not know the tags of those copies, so they must drop all of them.
         changeWatch.note(.everything)
         return true
     }

@@ -3,7 +3,7 @@ import GridIdentity
 import GridStore
 package import GridVersioning
 
-/// Makes reads through this node show the changes that it tells its clients of without a ``VisibilityBarrier``.
+/// Ensures that reads through this node see the changes that it announces to its clients without a ``VisibilityBarrier``.
 ///
 /// Such a change counts as one of the ``RecentWrites``, so that no hedged read returns the value of an owner that still lacks it.
 package struct AnnouncedChanges: Sendable {
@@ -11,7 +11,7 @@ package struct AnnouncedChanges: Sendable {
 
     package init(at replica: Replica) { self.replica = replica }
 
-    /// A client is about to be told that a key of other owners has changed.
+    /// Records a change of a key that other members own; called before a client is notified of it.
     package func note(_ version: Version, ofKey key: Span<UInt8>) {
         let (fingerprint, wall) = (replica.fingerprint(of: key), replica.clock.latest.wall)
         let writes = replica.recentWrites

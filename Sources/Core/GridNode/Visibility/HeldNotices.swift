@@ -1,9 +1,9 @@
 import GridIdentity
 import GridReplication
 
-/// What tells a user that something has happened, and so must not overtake the writes before it.
+/// A message or answer that tells a client of an event, and so must not overtake the writes before it.
 enum Notice: Sendable {
-    /// For the subscribers at one member, or at all.
+    /// A message for the subscribers at one member, or at all if `receiver` is `nil`.
     case message(ChannelMessage, receiver: NodeID?)
     case answer(CompletedQuery)
 
@@ -20,7 +20,7 @@ enum Notice: Sendable {
 struct HeldNotices: Sendable {
     private(set) var byteCount = 0
 
-    /// Each with the number of the last round that it waits for.
+    /// The notices, each with the number of the last round that it waits for.
     private var queue: ArraySlice<(notice: Notice, round: UInt64)> = []
     private var lastRound: UInt64 = 0
 

@@ -3,9 +3,9 @@ import GridDeterminism
 import GridIdentity
 import GridReplication
 
-/// Waits until the peers have acknowledged what this node owes them now: changed keys, and invalidations of near copies.
+/// Waits until the peers have acknowledged what this node's outboxes hold now: changed keys and invalidations.
 ///
-/// It has the outboxes send that at once, whatever the batch window is. It waits for a busy peer, but not for a silent one.
+/// It makes the outboxes send at once, regardless of the batch window. It waits for a busy peer, but not for a silent one.
 struct OutboxDrain: ~Copyable {
     struct Backlog: Sendable {
         let outbox: Outbox
@@ -16,9 +16,10 @@ struct OutboxDrain: ~Copyable {
     struct Wait: Sendable {
         let beganAt: Instant
         let ownership: Ownership
-        /// The direct writes of that moment end first, because one that fails goes into an outbox.
+        /// Marks the direct writes that were under way at the start; they must end first, because a failed one goes into an
+        /// outbox.
         fileprivate let directWrites: UInt64
-        /// `nil` until they have ended.
+        /// What each outbox has yet to deliver; `nil` until the direct writes have ended.
         fileprivate var backlogs: [Backlog]?
     }
 

@@ -20,16 +20,16 @@ struct VisibilityBarrier: ~Copyable {
         var dissenter: NodeAddress?
     }
 
-    /// A round of a peer.
+    /// This node's part in a round that a peer has begun.
     private struct Request: Sendable {
         let link: LinkID
         let number: UInt64
         var wait: OutboxDrain.Wait
     }
 
-    /// From here on, senders that can wait should do so.
+    /// Above this many held bytes, senders that can wait should do so.
     static let congestionByteCount = 1 << 20
-    /// From here on, the messages of senders that cannot wait are dropped.
+    /// Above this many held bytes, the messages of senders that cannot wait are dropped.
     private static let maximumByteCount = 64 << 20
     /// How much is released at once, so that a backlog does not overflow the connections.
     private static let burstByteCount = 1 << 20
@@ -37,7 +37,7 @@ struct VisibilityBarrier: ~Copyable {
     private static let intervalPerMember = Duration.microseconds(250)
     /// How many rounds may follow each other without that interval.
     private static let burstRoundCount = 4
-    /// How often outboxes are looked at; other data planes receive their acknowledgements.
+    /// How often the barrier polls the outboxes, since other data planes may receive their acknowledgements.
     private static let pollInterval = Duration.milliseconds(1)
     private static let disagreementInterval = Duration.milliseconds(10)
 
@@ -79,7 +79,7 @@ struct VisibilityBarrier: ~Copyable {
 
     /// Begins this node's part of a peer's round.
     mutating func serve(_ message: PeerMessage, over rpc: inout PeerRPC, at now: Moment) {
-        // The peer's round then ends at its timeout.
+        // Over the limit the request is dropped, and the peer's round ends at its timeout.
         guard requests.count < configuration.maximumOperationCount else { return }
         advance(
             Request(link: message.link, number: message.header.request, wait: drain.begin(at: now.instant)),
@@ -172,7 +172,7 @@ struct VisibilityBarrier: ~Copyable {
             round.dissenter == nil
             && round.local.ownership.ordering.fingerprint == replica.ownership.ordering.fingerprint
         disagreesSince = isAgreed ? nil : disagreesSince ?? now
-        // The others place the slots without a leaving node as soon as it has announced that, and it never follows.
+        // A leaving node does not wait for agreement: its peers drop it from their placement, and it never adopts that one.
         guard let start = disagreesSince, now < start + configuration.writeTimeout, !replica.isLeaving else {
             return completedRoundCount += 1
         }
@@ -202,12 +202,12 @@ struct VisibilityBarrier: ~Copyable {
 
     // MARK: Releasing
 
-    /// A message is lost for a member that cannot be reached now.
+    /// Delivers a notice; a member that is unreachable now does not get the message.
     private func release(_ notice: Notice, over rpc: inout PeerRPC, at now: Moment) {
         switch notice {
         case .answer(let clusterQuery): rpc.effects.completedQueries.append(clusterQuery)
         case .message(let message, let receiver):
-            // By its name, because a node that rejoins takes a new epoch.
+            // Compare by name, because a node that rejoins takes a new epoch.
             if receiver?.hasSameName(as: rpc.links.local.node) ?? true {
                 rpc.effects.messages.append(message)
             }
