@@ -43,7 +43,7 @@ extension GridCache {
         public var memoryLimitInBytes = 0
         /// Local reads that found a value, in the store or the near cache.
         public var hitCount: UInt64 = 0
-        /// Those that the near cache has answered.
+        /// The hits that the near cache has answered.
         public var nearHitCount: UInt64 = 0
         /// Memory for the near cache, in bytes.
         public var nearCacheByteCount = 0

@@ -27,7 +27,7 @@ internal import GridVersioning
 public final class GridCache: Sendable {
     /// What runs the node.
     package let host: any NodeHost
-    /// What the threads of the node share; kept here, so that a local read asks nobody for it.
+    /// The state that the node's threads share; stored here, so that a local read need not go through the host.
     package let replica: Replica
     let eventFeed = MemberEventFeed()
     let namespaceStates = NamespaceRegistry()
@@ -37,7 +37,7 @@ public final class GridCache: Sendable {
     package let options: Options
     let naming: KeyNaming
     let clock: MemberClock
-    /// Where locks and the leases of loaders are kept; apart, so that storing many results delays no renewal of a lock.
+    /// The executors that renew locks and loader leases; separate, so that storing many results delays no lock renewal.
     let lockExecutor: (any TaskExecutor)?
     let loadExecutor: (any TaskExecutor)?
 
@@ -48,14 +48,14 @@ public final class GridCache: Sendable {
         try self.init(options: options, observer: { _ in })
     }
 
-    /// Starts a member whose occurrences `observer` hears of, on one of the member's threads.
+    /// Starts a member that passes its events to `observer`, on one of the member's threads.
     package convenience init(
         options: Options, observer: @escaping @Sendable (NodeEvent) -> Void
     ) throws(GridCacheError) {
         self.init(host: try NodeDriver.running(options, observer: observer), options: options)
     }
 
-    /// Makes the face of a node that runs already.
+    /// Wraps a node that is running already.
     package init(host: any NodeHost, options: Options) {
         self.host = host
         self.options = options
@@ -81,7 +81,7 @@ public final class GridCache: Sendable {
     /// Where peers reach the member, as `host:port`, with the port that the system picked if it was asked to.
     public var address: String { host.identity.address.description }
 
-    // MARK: Life
+    // MARK: Lifecycle
 
     /// Waits until the member has found its cluster, or is the first of it, and serves requests.
     ///
@@ -100,7 +100,7 @@ public final class GridCache: Sendable {
 
     /// Serves until the task is cancelled, then leaves the cluster and shuts down.
     ///
-    /// It has the shape that service lifecycle libraries expect, which have to cancel it: with swift-service-lifecycle by
+    /// This suits service lifecycle libraries, which have to cancel it; with swift-service-lifecycle, use
     /// `cancelWhenGracefulShutdown`.
     public func run() async throws {
         while !Task.isCancelled {
@@ -293,16 +293,16 @@ public final class GridCache: Sendable {
 
     // MARK: Private
 
-    /// What the wall clock of the member says.
+    /// The member's wall clock time.
     var wall: WallTime { clock.simulatedNow?.wall ?? replica.wall }
 
-    /// What this member keeps of a key that it does not own.
+    /// The near copy of a key that this member does not own.
     private func localNearCopy(ofKey key: some CacheBytes) -> [UInt8]? {
         guard replica.nearCache.isEnabled else { return nil }
         return naming.withName(of: key) { replica.nearCopy(ofKey: $0, by: clock)?.value }
     }
 
-    /// Asks for a value of which this member's own memory says nothing, or not enough.
+    /// Reads a value that the local store could not answer, from the near cache or from the owners.
     @usableFromInline
     func fetchValue(
         of key: some CacheBytes, _ level: ReadLevel?, atLeast version: EntryVersion? = nil
@@ -323,7 +323,7 @@ public final class GridCache: Sendable {
         }
     }
 
-    /// Stores a value from where it lies; returns `nil`, having done nothing, when others have a part in it.
+    /// Stores a value on this thread without an extra copy; returns `nil`, having done nothing, if other members are needed.
     @_specialize(where Key == String, Value == [UInt8])
     @_specialize(where Key == String, Value == String)
     @_specialize(where Key == [UInt8], Value == [UInt8])

@@ -19,8 +19,8 @@ public enum GridCacheError: Error, Hashable, Sendable {
     /// Too few owners of the key can be reached. A write may have reached those that answered, and may be applied
     /// by the others when they can be reached again.
     case ownersUnreachable(answered: Int, required: Int, unreachableMembers: [String])
-    /// No owner of the key can prove that it has every write up to the bound that was asked for, because nobody knows what
-    /// these members have accepted. Without a bound the key may be readable.
+    /// No owner of the key can prove that it has every write up to the staleness bound, because it is unknown which writes these
+    /// members have accepted. Without a bound the key may be readable.
     case stalenessUnproven(holdingBack: [String])
     /// The owners of the key hold only what is older than the version that the read names: that write has not reached them yet, or is
     /// lost. Try again, or write the key anew.
@@ -47,9 +47,9 @@ public enum GridCacheError: Error, Hashable, Sendable {
     case invalidTags(String)
     /// No load has given a value within the namespace's timeout.
     case loadTimedOut(after: Duration)
-    /// Other writers changed the key in between so many times. Nothing changed.
+    /// Other writers changed the key during each of this many attempts. Nothing changed.
     case contended(attemptCount: Int)
-    /// The member has so many watchers already, or the cluster watches so many keys and prefixes.
+    /// The member has reached its limit of watchers, or the cluster its limit of watched keys and prefixes.
     case tooManyWatchers(maximum: Int)
     /// Another task is waiting for the next change of the same feed. No change was taken.
     case concurrentIteration
@@ -61,9 +61,12 @@ public enum GridCacheError: Error, Hashable, Sendable {
     case notAString
     /// The key's primary is full, and ``GridCache/Options/evictionPolicy`` lets it make no room. Nothing changed.
     case outOfMemory
-    /// Several loads of the key have failed in a row, and this member does not have their error; the next may begin after this time.
+    /// The key is in a backoff after failed loads whose error this member does not have; a load may begin after `retryAfter`.
     case loadFailed(key: String, retryAfter: Duration)
     /// A loader has asked for its own key, directly or through the loaders of other keys.
+    ///
+    /// A task that a loader starts counts as part of that loader, unless it is detached. A cycle across members is not detected;
+    /// those loads wait until ``NamespaceOptions/timeout``.
     case recursiveLoad(key: String)
 
     init(_ failure: OperationFailure) {

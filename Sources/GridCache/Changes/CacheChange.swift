@@ -8,9 +8,11 @@ public struct CacheChange: Hashable, Sendable {
     public enum Kind: String, Hashable, Sendable {
         /// The key has a new value, or a new expiry.
         case stored
-        /// The key was deleted; it may have had no value.
+        /// The key was deleted, or its expiry was set in the past; it may have had no value.
         case deleted
         /// The value has expired and was removed.
+        ///
+        /// If a time to live runs out before the write reaches the primary, no `stored` precedes this event.
         case expired
         /// A tag of the value was invalidated, or its namespace cleared, and the value was removed.
         case invalidated

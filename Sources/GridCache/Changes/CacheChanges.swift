@@ -6,8 +6,11 @@ internal import GridVersioning
 /// The changes of a key or of a prefix in the whole cluster; see <doc:WatchingChanges>.
 ///
 /// It is for one consumer, and stops watching when it is released. Iteration ends when the task is cancelled.
+///
+/// A watcher buffers up to 4,096 changes, and all watchers of a member together up to 32 MiB. Beyond that a watcher catches up
+/// from the owners' change logs, and gets a gap only if those have dropped a change that it needs.
 public final class CacheChanges: AsyncSequence, Sendable {
-    /// Resumes at the beginning of these changes.
+    /// The token that resumes at the beginning of these changes.
     public let startToken: ChangeToken
 
     private let cache: GridCache
@@ -16,7 +19,7 @@ public final class CacheChanges: AsyncSequence, Sendable {
     /// Whether a task is in `next()`.
     private let isAwaited = Locked(false)
 
-    /// Returns when the owners log the changes.
+    /// Registers a watcher, and returns once the owners log its changes.
     init(of cache: GridCache, _ filter: ChangeFilter, after token: ChangeToken?) async throws(GridCacheError)
     {
         let feed = cache.changeFeed
@@ -34,7 +37,7 @@ public final class CacheChanges: AsyncSequence, Sendable {
 
     deinit { cache.changeFeed.remove(watcher) }
 
-    /// Goes on where an earlier iterator has stopped.
+    /// Makes an iterator that continues where an earlier one has stopped.
     public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(changes: self) }
 
     /// Takes the changes one by one.

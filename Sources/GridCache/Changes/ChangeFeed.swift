@@ -5,14 +5,15 @@ internal import GridVersioning
 
 /// Drives the ``GridNode/ChangeHub`` of a member with the tasks of its consumers, so that it needs none of its own.
 ///
-/// Whichever consumer finds a question due asks it for all. One of those that wait is the leader, which nudges and the heartbeat wake.
+/// A consumer that finds a query due sends it on behalf of all. One of the waiting consumers is the leader, which wakes up for
+/// nudges and for the heartbeat.
 final class ChangeFeed: Sendable {
     private struct State {
         var hub = ChangeHub()
         var sleepers: [ChangeHub.Key: Alarm] = [:]
         var leader: Alarm?
 
-        /// Somebody has to look whether a question is due.
+        /// Wakes one consumer, to check whether a query is due.
         func wakeOne() { (leader ?? sleepers.first?.value)?.ring() }
     }
 
@@ -53,7 +54,7 @@ final class ChangeFeed: Sendable {
         return start
     }
 
-    /// `nil` when the task is cancelled; one task at a time calls it for a key.
+    /// The watcher's next change, or `nil` when the task is cancelled; only one task at a time may call it for a watcher.
     func next(for key: ChangeHub.Key, of cache: GridCache) async throws(GridCacheError) -> ChangeRecord? {
         try await wait(for: key, of: cache) { $0.take(for: key) }
     }

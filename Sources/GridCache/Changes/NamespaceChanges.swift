@@ -1,14 +1,17 @@
 /// The changes of a namespace, or of one of its keys, in the whole cluster; see <doc:WatchingChanges>.
 ///
 /// Like ``CacheChanges``, it is for one consumer and stops watching when it is released.
+///
+/// A loader's leases and cached absences are not reported as `stored`. A value that does not decode is reported as `nil`, and
+/// counted in ``NamespaceStatistics/decodeFailureCount``.
 public struct NamespaceChanges<Value: Sendable>: AsyncSequence, Sendable {
     fileprivate let changes: CacheChanges
     fileprivate let namespace: CacheNamespace<Value>
 
-    /// Resumes at the beginning of these changes.
+    /// The token that resumes at the beginning of these changes.
     public var startToken: ChangeToken { changes.startToken }
 
-    /// Goes on where an earlier iterator has stopped.
+    /// Makes an iterator that continues where an earlier one has stopped.
     public func makeAsyncIterator() -> AsyncIterator {
         AsyncIterator(
             changes: changes.makeAsyncIterator(), namespace: namespace,

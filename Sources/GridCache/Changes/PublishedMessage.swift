@@ -11,7 +11,7 @@ public struct PublishedMessage: Hashable, Sendable {
     public let droppedCount: Int
 }
 
-/// Who listens to channels at this member; from any thread.
+/// The subscribers of channels at this member; usable from any thread.
 final class ChannelSubscriptions: Sendable {
     private struct Subscriber {
         let matches: @Sendable ([UInt8]) -> Bool
@@ -50,7 +50,7 @@ final class ChannelSubscriptions: Sendable {
 
     func deliver(_ message: ChannelMessage) {
         let subscribers = state.withLock { $0.subscribers.filter { $0.value.matches(message.channel) } }
-        // Outside of the lock, which the cancellation of a subscriber takes.
+        // Yield outside of the lock, because the cancellation of a subscriber takes it.
         for (number, subscriber) in subscribers {
             let told = PublishedMessage(
                 channel: message.channel, content: message.content, droppedCount: subscriber.droppedCount)
@@ -87,12 +87,12 @@ extension GridCache {
         host.publish(sent)
     }
 
-    /// What is published to `channel` from now on; 1,024 messages are kept for a slow subscriber, and it ends at shutdown.
+    /// The messages published to `channel` from now until shutdown; the stream buffers 1,024 for a slow subscriber.
     public func messages(on channel: some CacheBytes) -> AsyncStream<PublishedMessage> {
         subscriptions.stream { [name = channel.copiedBytes] in $0 == name }
     }
 
-    /// The same for all channels that match a pattern; see ``keys(matching:)``.
+    /// The messages published from now on to any channel that matches `pattern`; see ``keys(matching:)``.
     public func messages(matching pattern: String) -> AsyncStream<PublishedMessage> {
         subscriptions.stream { [pattern = GlobPattern(Array(pattern.utf8))] in pattern.matches($0.span) }
     }

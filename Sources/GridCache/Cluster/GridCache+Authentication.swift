@@ -37,9 +37,9 @@ extension GridCache {
 }
 
 extension GridCache.Options {
-    /// What the node called `identity` proves its membership with, or `nil` when it proves nothing.
+    /// The TLS credentials of the node `identity`, or `nil` without authentication.
     ///
-    /// - Throws: ``GridCacheError/invalidOptions(_:)`` when the files cannot be used, or are for somebody else.
+    /// - Throws: ``GridCacheError/invalidOptions(_:)`` when the files cannot be used, or belong to another member.
     func credentials(for identity: LinkIdentity) throws(GridCacheError) -> TLSCredentials? {
         let source: CredentialSource
         switch authentication {

@@ -1,7 +1,7 @@
 private import GridCollections
 internal import GridMembership
 
-/// Passes on what changes among the members to everybody who listens; from any thread.
+/// Delivers membership events to all listeners; usable from any thread.
 final class MemberEventFeed: Sendable {
     private typealias Continuation = AsyncStream<GridCache.MemberEvent>.Continuation
 
@@ -47,7 +47,7 @@ final class MemberEventFeed: Sendable {
             state.isFinished = true
             return state.listeners
         }
-        // Outside of the lock, which the end of a stream takes again.
+        // Finish outside of the lock, because the termination handler of a stream takes it.
         for listener in listeners { listener.continuation.finish() }
     }
 }

@@ -1,4 +1,9 @@
 /// Why ``GridCache/GridCache/withLock(_:leaseDuration:waitingAtMost:_:)`` did not run its body under the lock to the end.
+///
+/// The call can also throw ``GridCacheError``. It does so if the owners did not answer for as long as it waited; a request to
+/// acquire or release the lock that gets no answer may leave it taken until its lease ends. It throws ``GridCacheError/shutDown``
+/// if a shutdown has cancelled the body, and the body throws `CancellationError`. Renewals end when the member stops, so the lock
+/// of a body that outlasts the shutdown stays taken until its lease ends.
 @nonexhaustive
 public enum CacheLockError: Error, Hashable, Sendable {
     /// The lease is shorter than a second or longer than a day. The body did not run.
@@ -6,6 +11,9 @@ public enum CacheLockError: Error, Hashable, Sendable {
     /// Others held the lock for as long as the caller waited. The body did not run.
     case timedOut(name: String, after: Duration)
     /// The lock could not be renewed in time, or was gone, while the body ran; another holder may have run beside it.
+    ///
+    /// A lock whose entry is deleted, flushed or evicted is free at once. Its holder finds out at its next renewal or its
+    /// release.
     case lost(name: String)
 }
 

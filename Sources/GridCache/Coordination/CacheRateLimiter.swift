@@ -10,6 +10,10 @@ internal import GridDeterminism
 /// A window begins with the first request of a key and lasts for the period, so twice the limit can pass around its end. A
 /// decision is one atomic step at the key's primary, however many callers contend, and a refused request takes nothing.
 ///
+/// A crash of the primary loses the increments that it has not replicated yet. If clocks differ, a window and `retryAfter` are
+/// longer or shorter by the offset. The counter is the entry `%rate:LENGTH:NAME:KEY`, where `LENGTH` is the length of the
+/// limiter's name in bytes.
+///
 /// **During a partition each side allows the limit, and a counter that a full cache evicts begins a new window.**
 public struct CacheRateLimiter: Sendable {
     /// The answer to one request.

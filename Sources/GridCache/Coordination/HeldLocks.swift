@@ -1,6 +1,6 @@
 private import GridCollections
 
-/// The locks that callers at this member hold, so that a shutdown can pass them on.
+/// The locks that callers at this member hold, so that a shutdown can release them.
 final class HeldLocks: Sendable {
     private struct State {
         var holds: [ObjectIdentifier: LockHold] = [:]
@@ -10,7 +10,7 @@ final class HeldLocks: Sendable {
     private let state = Locked(State())
     private let released = Alarm()
 
-    /// After the shutdown a hold ends at once.
+    /// Registers a hold; after the shutdown, it cancels the hold's body at once.
     func add(_ hold: LockHold) {
         let isShutDown = state.withLock { state in
             state.holds[ObjectIdentifier(hold)] = hold

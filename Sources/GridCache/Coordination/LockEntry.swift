@@ -3,17 +3,18 @@ internal import GridNode
 internal import GridReplication
 internal import GridVersioning
 
-/// The entry that stands for a lock, as one caller changes it.
+/// One caller's access to the cache entry that represents a lock.
 ///
-/// Its value names the caller, who thus recognises it after a write of unknown outcome, and never changes that of another.
+/// The value identifies the caller. So the caller recognises its own lock after a write of unknown outcome, and never changes the
+/// lock of another.
 struct LockEntry: Sendable {
     /// One write of the entry.
     struct Grant: Sendable {
         let version: Version
-        /// The lease counts from here, which is before the primary has decided.
+        /// When the write was requested; the lease counts from this time, which is before the primary executed it.
         let askedAt: WallTime
 
-        /// The primary's hybrid clock does not go back, and does not depend on the entry.
+        /// The write's timestamp, which increases even if the entry was lost, because the primary's hybrid clock never goes back.
         var fencingToken: Int64 { Int64(clamping: version.timestamp.packed) }
     }
 
@@ -21,7 +22,7 @@ struct LockEntry: Sendable {
 
     let cache: GridCache
     let name: String
-    /// No namespace has such a key, because it would encode the percent sign.
+    /// The key `%lock:NAME`; no namespace has such a key, because it would encode the percent sign.
     let key: [UInt8]
     let leaseDuration: Duration
 
@@ -53,7 +54,7 @@ struct LockEntry: Sendable {
 
     /// How long the lock stays taken unless it is renewed; `nil` when it is free.
     ///
-    /// The primary then tells the ``GridNode/KeyWaits`` of this member of the next change.
+    /// After this call, the primary notifies the ``GridNode/KeyWaits`` of this member of the next change.
     func remainingTime() async throws(GridCacheError) -> Duration? {
         let held = try await cache.decide(LeaseClaim.look(at: key), .one).previous
         return held.map { ($0.expiry ?? .maximum).elapsed(since: cache.wall) }

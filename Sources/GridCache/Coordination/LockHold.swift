@@ -24,7 +24,7 @@ final class LockHold: Sendable {
         var renewer: CheckedContinuation<Void, Never>?
     }
 
-    /// Lends a non-escaping body to its task, which may release what it has captured only after its group has returned.
+    /// Lends a non-escaping body to its task, because the task may release its captures only after its group has returned.
     private final class Loan<Output>: Sendable {
         private struct Held { var body: Body<Output>? }
 
@@ -101,7 +101,7 @@ final class LockHold: Sendable {
         await ended.wait()
         group.cancelAll()
         let (latest, result) = await (renewed, group.nextResult())
-        // A lock that cannot be released expires. It has covered the body if that returned within the lease.
+        // If the release fails, the lock expires by itself. It has protected the body if that returned within the lease.
         let wasHeld = try? await entry.release(latest)
         guard case .finished(let time) = fate, wasHeld ?? (time < latest.askedAt + entry.leaseDuration),
             let result
@@ -146,7 +146,7 @@ final class LockHold: Sendable {
         return latest
     }
 
-    /// A timer of its own, so that a renewal that hangs does not delay it.
+    /// Schedules the end of the lease on a separate timer, so that a hanging renewal does not delay it.
     private func scheduleLoss(after grant: LockEntry.Grant) -> @Sendable () -> Void {
         let rest = entry.time(until: entry.leaseDuration, after: grant)
         return entry.scheduleAcrossSuspend(after: rest) { [self] in end(as: .lost) }

@@ -2,7 +2,7 @@ private import GridCollections
 
 /// The callers at this member that hold or want a lock, in the order of their arrival.
 ///
-/// Only the first of a lock talks to the cluster, so a release wakes one caller per member. A queue goes with its last caller.
+/// Only the first caller of a lock talks to the cluster, so a release wakes one caller per member. Empty queues are removed.
 final class LockQueues: Sendable {
     let held = HeldLocks()
 

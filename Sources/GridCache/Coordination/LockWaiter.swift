@@ -3,10 +3,10 @@ internal import GridNode
 /// One call that wants a lock; each of its loops ends with the timeout.
 ///
 ///     queue in LockQueues ──► claim ──► LockHold
-///                              ▲ └────► taken ──► wait for news, or for the expiry
+///                              ▲ └────► taken ──► wait for a release, or for the expiry
 ///                              └──────────────────┘
 struct LockWaiter: Sendable {
-    /// A waiter looks again in any case, because news can be lost, but not at once when clocks disagree about an expiry.
+    /// The bounds of a pause: the upper one because invalidations can be lost, the lower one because clocks may disagree.
     private static let pauses = Duration.milliseconds(50)...Duration.seconds(2)
     private static let pauseAfterFailure = Duration.milliseconds(250)
 
@@ -18,7 +18,7 @@ struct LockWaiter: Sendable {
     private var alarm: Alarm { wait.alarm }
     private var isWaiting: Bool { timeout > .zero && !Task.isCancelled && wait.interruption == nil }
 
-    /// `wait` is one of `timeout`.
+    /// `wait` must have been started with `timeout`.
     init(for entry: LockEntry, atMost timeout: Duration, within wait: TimedWait) {
         (self.entry, self.timeout, self.wait) = (entry, timeout, wait)
     }
@@ -57,7 +57,7 @@ struct LockWaiter: Sendable {
         throw CacheLockError.timedOut(name: entry.name, after: timeout)
     }
 
-    /// Listens only between claims, because a member's own claim wakes its listeners.
+    /// Waits for a release or expiry; it listens only between claims, because the member's own claim would wake it.
     private func waitUntilFree() async {
         let listener = cache.replica.waits.add(for: entry.key, tags: []) { [alarm] _ in alarm.ring() }
         defer { cache.replica.waits.remove(listener) }
@@ -66,7 +66,7 @@ struct LockWaiter: Sendable {
                 await pause(atMost: min(max(rest, Self.pauses.lowerBound), Self.pauses.upperBound))
             }
         } catch {
-            // The next claim reports a failure that lasts.
+            // If the failure persists, the next claim reports it.
             await pause(atMost: Self.pauseAfterFailure)
         }
     }

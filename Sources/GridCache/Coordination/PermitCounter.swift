@@ -4,7 +4,7 @@ private import GridReplication
 
 /// The entry that counts the permits which one key of a rate limiter was granted in its current window.
 struct PermitCounter {
-    /// What came of one request.
+    /// The result of one request.
     struct Outcome {
         let isGranted: Bool
         /// The permits granted so far, with those of this request.
@@ -13,7 +13,7 @@ struct PermitCounter {
         let windowEnd: WallTime?
     }
 
-    /// A refund is repeated only after another write of the counter, and callers that find it full do not write.
+    /// A refund is retried only after another write of the counter, and callers that find it full do not write.
     private static let maximumRefundAttemptCount = 1_000
 
     let cache: GridCache
@@ -43,7 +43,7 @@ struct PermitCounter {
         let granted = try outcome(of: result)
         guard granted.count > limit, var version = result.version else { return granted }
         for _ in 0..<Self.maximumRefundAttemptCount {
-            // The request is refused either way. An error would say that nothing has changed.
+            // Ignore a failed refund: the request is refused either way, and an error would suggest that nothing was counted.
             guard let refund = try? await add(-cost, if: .ifVersion(version)), !refund.isApplied,
                 let held = refund.previous, held.expiry == granted.windowEnd
             else { break }

@@ -2,7 +2,7 @@
 public struct CacheEntry: Hashable, Sendable {
     /// A copy of the value.
     public let value: [UInt8]
-    /// Which write stored it; ``GridCache/GridCache/set(_:to:ifVersion:expiring:concern:)`` replaces just that one.
+    /// The version of the write that stored it, for ``GridCache/GridCache/set(_:to:ifVersion:expiring:concern:)``.
     public let version: EntryVersion
     /// The remaining time to live when the entry was read; `nil` when it does not expire.
     public let timeToLive: Duration?

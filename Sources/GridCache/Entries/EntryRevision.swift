@@ -2,17 +2,17 @@ internal import GridNode
 internal import GridReplication
 internal import GridStore
 
-/// A change that is computed from the current value, and repeated until nobody else has changed that in between.
+/// A read-modify-write of one key, which is retried until no other writer has changed the key in between.
 struct EntryRevision {
     private static let maximumAttemptCount = 10_000
 
     let cache: GridCache
     let key: [UInt8]
-    /// `nil` keeps the expiry of a value that is there.
+    /// The expiry of the new value; `nil` keeps that of the existing value.
     let expiry: Expiry?
-    /// What applies to a new value otherwise.
+    /// The expiry to use if `expiry` is `nil` and the key has no value.
     var standardExpiry = Expiry.standard
-    /// What the new value gets in addition to the tags that are there.
+    /// The tags that the new value gets in addition to the existing ones.
     var tags: [TagID] = []
     var staleWindow = Duration.zero
     var concern: WriteConcern?
@@ -26,7 +26,7 @@ struct EntryRevision {
             let value = try await transform(source?.value)
             var update = update(from: source, to: value, behind: label)
             update.condition = current.map { .ifVersion($0.version) } ?? .ifAbsent
-            // The previous entry comes without its label.
+            // A reported previous entry lacks its label, so an update with tags reads the entry again instead.
             update.reportsPrevious = tags.isEmpty
             let result = try await cache.decide(update, concern)
             if result.isApplied { return value }
@@ -36,7 +36,7 @@ struct EntryRevision {
         throw GridCacheError.contended(attemptCount: Self.maximumAttemptCount)
     }
 
-    /// The label for the new value, unless the one that is held will do, and whether that was invalidated since it was read.
+    /// The label for the new value, or `nil` to keep the existing one; and whether the old value has been invalidated.
     private func label(replacing held: EntryLabel?) throws(GridCacheError) -> (
         EntryLabel?, isInvalidated: Bool
     ) {
@@ -48,7 +48,7 @@ struct EntryRevision {
                 "with those that it has, the value would have more than \(EntryLabel.maximumTagCount) tags")
         }
         let keeper = cache.replica.tags
-        // An invalidation of a kept tag either comes here after the new basis, and covers it, or is seen next.
+        // An invalidation of a kept tag either arrives after the new basis and covers it, or is seen by the check below.
         var label = keeper.label(all, staleWindow: staleWindow, at: cache.wall)
         guard held.map(keeper.fences.covers) == true else { return (label, false) }
         label.tags = tags

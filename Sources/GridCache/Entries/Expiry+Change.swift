@@ -2,7 +2,7 @@ internal import GridDeterminism
 internal import GridReplication
 
 extension Expiry {
-    /// What it means for an entry that `cache` writes now; the clock is read only if it matters.
+    /// The expiry of an entry that `cache` writes now; the clock is read only if it is needed.
     func change(of key: some CacheBytes, in cache: GridCache, mayBeStale: Bool) -> EntryUpdate.ExpiryChange {
         func ending(_ end: (_ now: WallTime) -> WallTime) -> EntryUpdate.ExpiryChange {
             let now = cache.wall
@@ -17,7 +17,7 @@ extension Expiry {
         }
     }
 
-    /// One of `times`, another one for each key and each moment.
+    /// A pseudorandom duration in `times`, which varies with the key and the time.
     private static func time(in times: ClosedRange<Duration>, of key: some CacheBytes, at wall: WallTime)
         -> Duration
     {

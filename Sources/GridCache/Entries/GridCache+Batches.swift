@@ -45,7 +45,7 @@ extension GridCache {
         }
     }
 
-    /// Copies the values that this member has; returns the indices of the keys about which others have to be asked.
+    /// Copies the values that this member has; returns the indices of the keys that need other members.
     @_specialize(where Key == String)
     @_specialize(where Key == [UInt8])
     private func readLocally<Key: CacheBytes>(_ keys: [Key], into values: inout [[UInt8]?]) -> [Int] {

@@ -1,8 +1,8 @@
 internal import GridDeterminism
 internal import GridReplication
 
-// Changes that depend on what is there. One owner of the key decides, with no other write in between. During a partition
-// the owners on each side may decide; then the later decision wins and the other one is lost.
+// Conditional changes. The key's primary executes each one atomically. During a partition each side may execute one; afterwards
+// the later one wins, and the other is lost.
 extension GridCache {
     /// The value of `key` with its version and expiry, or `nil` when there is none.
     ///
@@ -23,7 +23,7 @@ extension GridCache {
     /// `expiry` is for a new one.
     ///
     /// - Throws: ``GridCacheError/notAnInteger`` or ``GridCacheError/integerOverflow``, and what
-    ///   ``set(_:to:expiring:concern:)`` throws. After a time-out the number may have been added.
+    ///   ``set(_:to:expiring:concern:)`` throws. After a timeout the number may have been added.
     @discardableResult
     public func increment(
         _ key: some CacheBytes, by difference: Int64 = 1, expiring expiry: Expiry = .standard,
@@ -135,7 +135,7 @@ extension GridCache {
                 transform)
     }
 
-    /// Has the update made, or left, as its condition says.
+    /// Executes an update, and returns whether its condition held and what it did.
     func decide(
         _ update: EntryUpdate, _ concern: WriteConcern?
     ) async throws(GridCacheError) -> UpdateResult {

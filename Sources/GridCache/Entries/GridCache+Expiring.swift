@@ -1,7 +1,7 @@
 internal import GridDeterminism
 internal import GridReplication
 
-// When entries stop being served, apart from what they hold.
+// Reading and changing the expiry of entries.
 extension GridCache {
     /// Changes when the entry of `key` expires, and leaves its value as it is.
     ///
@@ -59,7 +59,7 @@ extension GridCache {
 
     /// The time at which an entry that is written now expires.
     ///
-    /// One that has passed means a deletion, unless the entry `mayBeStale`: its stale window counts from the exact time.
+    /// A time in the past means a delete, unless the entry `mayBeStale`: its stale window counts from the exact time.
     func expiryChange(_ expiry: Expiry, of key: some CacheBytes, mayBeStale: Bool = false)
         -> EntryUpdate.ExpiryChange
     {

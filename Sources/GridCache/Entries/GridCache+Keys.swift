@@ -1,7 +1,7 @@
 internal import GridCollections
 internal import GridReplication
 
-// What is known of all keys. One member after the other is asked, so it takes time in a large cluster.
+// Queries about all keys. They ask one member after the other, so they take time in a large cluster.
 extension GridCache {
     /// The keys of the whole cluster, or those that match `pattern`.
     ///
@@ -32,7 +32,7 @@ extension GridCache {
 
     func find(_ clusterQuery: ClusterQuery) async throws(GridCacheError) -> ClusterQueryResults {
         let result = await withCheckedContinuation { continuation in
-            // The host answers every question exactly once, when it is shut down too.
+            // The host answers every query exactly once, even after a shutdown.
             host.perform(clusterQuery) { continuation.resume(returning: $0) }
         }
         switch result {
@@ -53,7 +53,7 @@ extension GridCache {
 
         /// Goes through the keys once.
         public struct AsyncIterator: AsyncIteratorProtocol {
-            /// How many keys are looked at at once.
+            /// How many keys one request examines.
             private static let pageKeyCount = 1_000
 
             private let cache: GridCache

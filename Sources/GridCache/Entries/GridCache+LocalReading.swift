@@ -4,9 +4,9 @@ internal import GridNode
 internal import GridRuntime
 internal import GridStore
 
-// Reads that ask nobody else: synchronous, on the thread of the caller.
+// Reads of this member's own memory: synchronous, on the caller's thread.
 //
-// What is generic is inlinable, or each call would look its types up; `gridbench embedded` shows it.
+// The generic methods are inlinable, or each call would look up its type metadata; `gridbench embedded` shows the cost.
 extension GridCache {
     /// Calls `body` with the value of `key` if this member owns it: synchronously, on this thread, copying nothing.
     ///

@@ -21,7 +21,7 @@ extension GridCache {
         case ifVersion(EntryVersion)
     }
 
-    /// Any store, with tags or without; returns `nil` when the condition does not hold.
+    /// Stores a value, with or without tags; returns `nil` when the condition does not hold.
     package func store(
         _ key: [UInt8], _ value: [UInt8], tags: [String], if condition: StoreCondition,
         expiring expiry: Expiry, concern: WriteConcern?
@@ -45,7 +45,7 @@ extension GridCache {
             key: key, value: value, behind: EntryLabel(tags: try TagID.all(named: tags)), expiry: change)
     }
 
-    /// Ends every entry with this tag on every member, and discards the loads with it that are under way.
+    /// Invalidates every entry with this tag on every member, and discards the running loads that have it.
     ///
     /// It takes about one round trip, however many entries there are. A member that does not answer is told when it is back.
     ///

@@ -4,7 +4,7 @@ internal import GridReplication
 
 /// Translates between the keys of an app and the names under which the cluster keeps them; see ``KeySpace``.
 struct KeyNaming: Sendable {
-    /// Whether the app uses names as its keys; otherwise it has the keys of database 0.
+    /// Whether the app's keys are used as names unchanged; otherwise they are keys of database 0.
     let isVerbatim: Bool
 
     func name(of key: some CacheBytes) -> [UInt8] {
@@ -30,7 +30,7 @@ struct KeyNaming: Sendable {
     /// The key that is kept under `name`; a name of another database stays as it is.
     func key(named name: [UInt8]) -> [UInt8] { isVerbatim ? name : KeySpace.zero.key(named: name) ?? name }
 
-    /// What the members are to match names against, and what then turns each name into a key or drops it.
+    /// The pattern that members match names against, and a function that turns each name into a key or drops it.
     func listing(matching pattern: [UInt8]?) -> (
         namePattern: GlobPattern?, key: @Sendable (_ name: [UInt8]) -> [UInt8]?
     ) {

@@ -15,7 +15,7 @@ extension NodeDriver: NodeHost {
         await withTaskGroup(of: Bool.self) { group in
             group.addTask { await self.waitUntilReady() }
             group.addTask {
-                // Cancelled as soon as the other task is done; there is nothing to do about it.
+                // The sleep throws only when it is cancelled, because the other task has finished.
                 try? await Task.sleep(for: min(timeout, .seconds(86_400 * 365)))
                 return false
             }
@@ -30,7 +30,7 @@ extension NodeDriver: NodeHost {
     {
         loops[0].schedule(after: delay) { hasPassed in
             guard !hasPassed else { return body() }
-            // Loaders go on after the member has stopped, and nothing cancels this task.
+            // The loop has stopped. Loaders go on after that, so fall back to a task, which nothing cancels.
             Task {
                 try? await Task.sleep(for: delay)
                 body()
@@ -52,7 +52,7 @@ extension NodeDriver: NodeHost {
 }
 
 extension GridCache.Options {
-    /// What the runtime needs, with what the member proves its membership with; nothing is claimed yet.
+    /// The runtime's configuration, including credentials and snapshots; no port is claimed yet.
     ///
     /// - Throws: ``GridCacheError/invalidOptions(_:)`` with what is wrong, the files included.
     package func completeConfiguration() throws(GridCacheError) -> RuntimeConfiguration {
@@ -66,7 +66,7 @@ extension GridCache.Options {
 }
 
 extension NodeDriver {
-    /// A running node of a member with these options, whose occurrences `observer` hears of on one of its threads.
+    /// Starts a node with these options, which passes its events to `observer` on one of its threads.
     ///
     /// - Throws: ``GridCacheError/invalidOptions(_:)`` or ``GridCacheError/cannotListen(_:)``; nothing runs then.
     package static func running(

@@ -25,7 +25,7 @@ package protocol NodeHost: AnyObject, Sendable {
     var listeningProblem: String? { get }
     var snapshots: SnapshotService? { get }
 
-    /// Has `observer` called with everything that changes among the members from now on.
+    /// Calls `observer` with every membership change from now on.
     func observeMembers(_ observer: @escaping @Sendable (MemberChange) -> Void)
 
     /// Waits until the node knows what it owns, and has seen its initial members.
@@ -35,7 +35,7 @@ package protocol NodeHost: AnyObject, Sendable {
 
     /// Stores a value on the calling thread without copying it first, if no other copy is needed before it is acknowledged.
     ///
-    /// - Returns: the version of the write, or `nil` when other nodes have a part in it; nothing has been done then.
+    /// - Returns: the version of the write, or `nil`, having done nothing, when other nodes are needed.
     func storeLocally(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?,
         _ concern: GridReplication.WriteConcern
@@ -44,7 +44,7 @@ package protocol NodeHost: AnyObject, Sendable {
     /// Carries a request out; `completion` is called exactly once, on whatever thread has the answer.
     func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void)
 
-    /// Asks the cluster about all keys; `completion` is called exactly once, on whatever thread has the answer.
+    /// Runs a cluster query; `completion` is called exactly once, on whatever thread has the answer.
     func perform(
         _ clusterQuery: ClusterQuery,
         _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
@@ -53,12 +53,12 @@ package protocol NodeHost: AnyObject, Sendable {
     /// Gives a message to the observers at all members, at most once and after the writes before it.
     func publish(_ message: ChannelMessage)
 
-    /// Has `observer` called with every message to a channel from now on; it must not use the host.
+    /// Calls `observer` with every published message from now on; it must not use the host.
     func observeChannels(_ observer: @escaping @Sendable (ChannelMessage) -> Void)
 
     /// Calls `body` after `delay`, also when the node has stopped by then; it must not use the host.
     ///
-    /// - Returns: what cancels the call.
+    /// - Returns: a closure that cancels the call.
     func schedule(after delay: Duration, _ body: @escaping @Sendable () -> Void) -> @Sendable () -> Void
 
     /// Makes an executor for tasks that have to keep up with the clock; `nil` leaves them on that of their caller.
@@ -67,38 +67,38 @@ package protocol NodeHost: AnyObject, Sendable {
     /// Waits for an alarm that a message of another member may ring.
     func waitForInvalidation(_ alarm: Alarm) async
 
-    /// Reads the files again that the node proves its membership with, if it has to.
+    /// Reloads the node's credential files, if it has any.
     ///
     /// - Throws: ``CredentialProblem`` when they cannot be used; the node keeps what it has.
     func reloadCredentials() throws(CredentialProblem)
 
     /// Leaves the cluster: tells the others, and returns when they know or `timeout` is over.
     ///
-    /// While the handoff gets on, the timeout begins anew, up to the `limit`.
+    /// While the handoff makes progress, the timeout begins anew, up to the `limit`.
     func leave(timeout: Duration, limit: Duration) async
 
     /// Ends the node; what is under way fails.
     func stop()
 
-    /// Nobody holds the ``GridCache`` any more.
+    /// Called when the ``GridCache`` is deinitialized.
     func cacheWasReleased()
 }
 
 extension NodeHost {
-    /// The same, but no longer than `limit`.
+    /// Waits for an alarm that a message of another member may ring, but no longer than `limit`.
     func waitForInvalidation(_ alarm: Alarm, atMost limit: Duration) async {
         let cancel = schedule(after: limit) { alarm.ring() }
         await waitForInvalidation(alarm)
         cancel()
     }
 
-    /// Virtual time does not pass because the cooperative pool is busy.
+    /// A simulated host needs no executor, because a busy cooperative pool does not advance virtual time.
     package func makeDedicatedExecutor(named name: String) -> (any TaskExecutor)? { nil }
 
-    /// Where no disk is, nothing is saved.
+    /// A simulated host saves no snapshots.
     package var snapshots: SnapshotService? { nil }
 
-    /// Where no network is, nobody proves anything.
+    /// A simulated host has no credentials.
     package func reloadCredentials() throws(CredentialProblem) {}
 }
 
@@ -116,7 +116,7 @@ package enum MemberClock: Sendable {
 }
 
 extension Replica {
-    /// The near copy of a key that may serve now; it mostly takes one exact reading of a clock.
+    /// The near copy of a key that may be served now; this usually needs only one precise clock reading.
     func nearCopy(ofKey key: Span<UInt8>, by clock: MemberClock) -> FoundEntry? {
         if let now = clock.simulatedNow { return nearCopy(ofKey: key, at: now) }
         return nearCopy(ofKey: key, at: SystemClock().coarseMonotonic) { hasPassed($0) }

@@ -3,11 +3,11 @@ internal import GridDeterminism
 
 /// A timer that also fires when the wall clock reaches its time.
 ///
-/// The system's timers stop with a suspended machine, while a lease runs out for everybody else. So this one waits in short
-/// steps, and reads the wall clock after each.
+/// The system's timers stop while a machine is suspended, but a lease still runs out for the other members. So this timer waits
+/// in short steps, and reads the wall clock after each.
 final class WallTimer: Sendable {
     typealias Action = @Sendable () -> Void
-    /// Calls an action after a delay; returns what cancels that.
+    /// Calls an action after a delay; returns a closure that cancels the call.
     typealias Scheduler = @Sendable (Duration, @escaping Action) -> Action
 
     private struct State {
@@ -40,7 +40,7 @@ final class WallTimer: Sendable {
         cancelStep?()
     }
 
-    /// `limit` is what remains of the delay by the steps alone, which holds when the wall clock is set back.
+    /// Waits for one step; `limit` is the remaining delay by the steps alone, which still holds if the wall clock is set back.
     private func wait(for limit: Duration) {
         let rest = min(limit, end.elapsed(since: wall()))
         let length = min(rest, Self.longestStep)
@@ -54,7 +54,7 @@ final class WallTimer: Sendable {
 }
 
 extension LockEntry {
-    /// Calls `body` after `delay`, counting the time for which the machine is suspended; returns what cancels that.
+    /// Calls `body` after `delay`, counting the time for which the machine is suspended; returns a closure that cancels the call.
     func scheduleAcrossSuspend(after delay: Duration, _ body: @escaping WallTimer.Action) -> WallTimer.Action
     {
         // The timers of a simulated member go by true time.

@@ -1,6 +1,6 @@
 private import GridCollections
 
-/// One call that waits for loads: its place in time, and what others leave for it.
+/// One call that waits for loads: its order of arrival, and the results that other tasks deliver to it.
 final class Caller: Sendable {
     typealias Outcome = Result<Finding, any Error>
 
@@ -23,18 +23,18 @@ final class Caller: Sendable {
         self.wait = wait
     }
 
-    /// The key about which it talks to the cluster for those behind it in ``Flights``, which alone changes that.
+    /// The key for which this caller talks to the cluster on behalf of those queued behind it; only ``Flights`` sets it.
     var focus: [UInt8]? {
         get { state.withLock { $0.focus } }
         set { state.withLock { $0.focus = newValue } }
     }
 
-    /// Another caller has found the value of a key, or that it cannot be loaded now.
+    /// Delivers what another caller has found for a key: a value, or an error.
     func give(_ outcome: Outcome, for key: [UInt8]) { tell { $0.shared[key] = outcome } }
 
     func takeShared() -> [[UInt8]: Outcome] { state.withLock { exchange(&$0.shared, with: [:]) } }
 
-    /// A load of another caller has failed; the caller gets the error of the last one that it puts up with.
+    /// Counts a failed load of another caller; after `loadAttemptCount` of them, this caller gets the latest error.
     func noteFailure(_ error: any Error, for key: [UInt8]) {
         tell { state in
             state.failureCounts[key, default: 0] += 1
@@ -44,12 +44,12 @@ final class Caller: Sendable {
         }
     }
 
-    /// Its own load has ended.
+    /// Delivers the result of this caller's own load.
     func finish(with outcome: Result<[Finding], any Error>) { tell { $0.own = outcome } }
 
     func takeOwn() -> Result<[Finding], any Error>? { state.withLock { $0.own.take() } }
 
-    /// Its soft timeout has passed.
+    /// Signals that the soft timeout has passed.
     func losePatience() { tell { $0.isImpatient = true } }
 
     func takeImpatience() -> Bool { state.withLock { exchange(&$0.isImpatient, with: false) } }

@@ -1,6 +1,6 @@
 internal import GridStore
 
-/// What a caller gets for one key.
+/// The result of a lookup or a load of one key, as it is passed to a caller.
 struct Finding: Sendable {
     enum Content: Sendable {
         case bytes([UInt8])
@@ -11,17 +11,17 @@ struct Finding: Sendable {
     }
 
     let content: Content
-    /// What the read counts as.
+    /// The counter of the namespace's statistics that this result increments: a hit, a stale hit or a miss.
     var event = NamespaceState.Event.miss
-    /// The ``Decoded`` of the bytes, for the caller that has accepted them last.
+    /// The ``Decoded`` value of the bytes, set by the last caller that accepted this result.
     var decoded: (any AnyObject & Sendable)?
 }
 
 /// What a loader has returned for one key.
 struct LoadResult: Sendable {
     let content: Finding.Content
-    /// All its tags, if the value has added some to those of the call.
+    /// All tags of the value, if `storing:` has added some to those of the call.
     var tags: [TagID]?
-    /// `nil` for that of the namespace.
+    /// The value's expiry; `nil` for that of the namespace.
     var expiry: Expiry?
 }

@@ -2,16 +2,16 @@ private import GridCollections
 internal import GridVersioning
 private import Synchronization
 
-/// The callers of one namespace that wait for keys in this process; of those that focus on a key, only the first talks to the cluster.
+/// Coalesces the callers of one namespace that wait for the same key, so that only the first of them talks to the cluster.
 ///
-/// A finding goes only to callers that had arrived when it was last known to be current. So none gets a value that a change has
-/// replaced before its call.
+/// A caller competes for that role only for the key that is its `focus`. A result goes only to callers that had arrived when it
+/// was last known to be current, so no caller gets a value that a change had replaced before its call.
 final class Flights: Sendable {
     private struct State {
         var queues: [[UInt8]: ArraySlice<Caller>] = [:]
         /// The numbers of the loads that run without a lease, because the cluster cannot be reached.
         var unleased: [[UInt8]: UInt64] = [:]
-        /// What the latest load of a key has thrown here, under the lease with that token.
+        /// The error of each key's latest load on this member, with the token of its lease.
         var errors: [[UInt8]: (token: HybridTimestamp, error: any Error)] = [:]
         var refreshing: Set<[UInt8]> = []
         var tasks: [UInt64: Task<Void, Never>] = [:]
@@ -33,7 +33,7 @@ final class Flights: Sendable {
         state.withLock { for key in keys { $0.queues[key, default: []].append(caller) } }
     }
 
-    /// Lets a caller take its turn for one of its keys, or for none.
+    /// Sets the key for which a caller wants to talk to the cluster, and wakes the next caller of its former key.
     func focus(_ caller: Caller, on key: [UInt8]?) {
         state.withLock { state in
             let led = caller.focus.flatMap { state.leader(of: $0) === caller ? $0 : nil }
@@ -77,7 +77,7 @@ final class Flights: Sendable {
 
     // MARK: Errors
 
-    /// Keeps the error of a load for the callers that meet its backoff; `nil` forgets it.
+    /// Keeps the error of a load for the callers that arrive during its backoff; `nil` forgets it.
     func remember(_ error: (any Error)?, for key: [UInt8], token: HybridTimestamp) {
         state.withLock { state in
             state.errors[key] = error.map { (token, $0) }
@@ -92,7 +92,7 @@ final class Flights: Sendable {
 
     // MARK: Loads without a lease
 
-    /// Lets later callers wait for such a load; returns its number, or `nil` if another one is under way.
+    /// Registers a load without a lease for later callers to wait for; returns its number, or `nil` if one is running.
     func beginUnleased(for key: [UInt8]) -> UInt64? {
         state.withLock { state in
             guard state.unleased[key] == nil else { return nil }
@@ -101,12 +101,12 @@ final class Flights: Sendable {
         }
     }
 
-    /// Whether nothing has overtaken that load.
+    /// Whether no change of the key has overtaken that load.
     func isCurrent(unleased number: UInt64, for key: [UInt8]) -> Bool {
         state.withLock { $0.unleased[key] == number }
     }
 
-    /// The load has ended, perhaps with an error, or was overtaken.
+    /// Wakes the waiters of a load without a lease that has ended or was overtaken, and passes them its error, if any.
     func endUnleased(_ number: UInt64, for key: [UInt8], error: (any Error)? = nil) {
         state.withLock { state in
             guard state.unleased[key] == number else { return }
@@ -119,7 +119,7 @@ final class Flights: Sendable {
 
     // MARK: Tasks
 
-    /// Returns whether no other refresh of the key is under way here.
+    /// Registers a refresh of the key; returns `false` if one is running on this member already.
     func beginRefresh(of key: [UInt8]) -> Bool { state.withLock { $0.refreshing.insert(key).inserted } }
 
     func endRefresh(of keys: [[UInt8]]) { state.withLock { $0.refreshing.subtract(keys) } }

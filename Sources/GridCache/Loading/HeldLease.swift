@@ -19,7 +19,7 @@ struct HeldLease: Sendable {
     init(_ lease: Lease, of entries: NamespaceEntries) {
         self.lease = lease
         self.entries = entries
-        // A caller without tags leaves a value those that it has.
+        // If the caller passes no tags, the reloaded value keeps those of the old one.
         guard lease.label.tags == [entries.tag], let kept = lease.replaced?.parsedLabel?.tags else { return }
         self.lease.label.tags += kept.filter { $0 != entries.tag }.prefix(EntryLabel.maximumTagCount)
     }
@@ -31,7 +31,7 @@ struct HeldLease: Sendable {
         return held
     }
 
-    /// Stores a result, also after a takeover, and tells `share` whether no change has overtaken the load.
+    /// Stores a result, even after a takeover; `share` is told whether the result is current, or a change has overtaken it.
     mutating func store(_ result: LoadResult, share: (_ isCurrent: Bool) -> Void) async {
         entries.state.flights.remember(nil, for: lease.key, token: lease.token)
         if let tags = result.tags { lease.label.tags = tags }
@@ -42,7 +42,7 @@ struct HeldLease: Sendable {
         }
         guard let isApplied = await fill(with: result) else {
             entries.state.count(.storeFailure)
-            // Before the release, which would have a waiter of this process load again.
+            // Share before the release, which would make a waiter of this process load again.
             share(await isInForce())
             return await release()
         }
@@ -50,9 +50,9 @@ struct HeldLease: Sendable {
         share(isApplied)
     }
 
-    /// Passes the turn on after an error, with a backoff if enough loads have failed.
+    /// Releases the lease after an error, with a backoff if enough loads have failed.
     mutating func fail(with error: any Error) async {
-        // To another caller that error would say that it was cancelled itself.
+        // Do not keep a `CancellationError`: another caller would take it for its own cancellation.
         entries.state.flights.remember(
             error is CancellationError ? nil : error, for: lease.key, token: lease.token)
         let retryAt = cache.wall + entries.options.backoff(afterFailureCount: lease.failureCount + 1)
@@ -68,7 +68,8 @@ struct HeldLease: Sendable {
                     ?? $0.fill(with: value, expiry: expiry)
             }
         case .absence:
-            // Without negative caching, not even a member whose clock is behind is to believe it.
+            // Without negative caching the absence ends in the past, so that even a member whose clock is behind does not serve
+            // it.
             let end = entries.options.negativeTimeToLive.map { cache.wall + $0 } ?? cache.wall - .seconds(1)
             return await apply { $0.fill(withAbsenceUntil: end) }
         case .unstorable:
@@ -84,7 +85,7 @@ struct HeldLease: Sendable {
         return result.previous?.version == lease.version || lease.follow(result.previous, at: cache.wall)
     }
 
-    /// Follows the lease until its update is applied; returns whether it was, or `nil` when the cluster has failed.
+    /// Retries an update while the lease's token survives; returns whether it was applied, or `nil` when the cluster has failed.
     private mutating func apply(isPatient: Bool = true, _ change: (Lease) -> EntryUpdate?) async -> Bool? {
         func perform(_ update: EntryUpdate) async -> UpdateResult? {
             let request = CacheRequest.update(update, concern: entries.writeConcern.core)

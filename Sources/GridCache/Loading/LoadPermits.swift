@@ -22,7 +22,7 @@ final class LoadPermits: Sendable {
         }
     }
 
-    /// Has a task woken whenever it may get a permit, until it withdraws; one that `isUrgent` goes first.
+    /// Queues a task, which is woken whenever it may get a permit until it withdraws; an urgent one goes first.
     func enqueue(_ wait: TimedWait, isUrgent: Bool) {
         state.withLock { $0.queue.insert(wait, at: isUrgent ? $0.queue.startIndex : $0.queue.endIndex) }
     }
@@ -31,7 +31,7 @@ final class LoadPermits: Sendable {
         state.withLock { state in
             guard state.queue.first === wait else { return state.queue.removeAll { $0 === wait } }
             state.queue.removeFirst()
-            // A slice keeps what it has dropped.
+            // A slice keeps its dropped elements alive.
             if state.queue.startIndex > state.queue.count { state.queue = Array(state.queue)[...] }
             state.queue.first?.alarm.ring()
         }

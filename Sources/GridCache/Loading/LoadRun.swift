@@ -4,7 +4,7 @@ internal import GridNode
 internal import GridStore
 private import GridVersioning
 
-/// One call of a loader, for the keys whose turn a caller has, and what becomes of its results; it holds one permit.
+/// One call of a loader for the keys that a caller may load, and the storing of its results; it holds one permit.
 struct LoadRun: Sendable {
     private typealias Outcome = Result<[LoadResult], any Error>
 
@@ -40,7 +40,7 @@ struct LoadRun: Sendable {
         turns.append(.leased(HeldLease(lease, of: entries)))
     }
 
-    /// Takes the turn without a lease, unless another caller of this process has.
+    /// Adds a key to load without a lease, unless another caller of this process is doing that.
     mutating func addUnleased(at index: Int) {
         let (key, flights) = (loader.keys[index], flights)
         guard let number = flights.beginUnleased(for: key) else { return }
@@ -52,7 +52,7 @@ struct LoadRun: Sendable {
         turns.append(.unleased(number: number, label, wait))
     }
 
-    /// Loads, gives the permit back, and stores the results or passes the turns on.
+    /// Runs the loader, gives the permit back, and stores the results or releases the leases.
     ///
     /// Call it on the member's load executor, so that the leases are renewed and filled while the cooperative pool is busy. The
     /// loader has a task of its own, which runs in that pool.
@@ -109,7 +109,7 @@ struct LoadRun: Sendable {
         }
     }
 
-    /// A loader that ignores its cancellation may still be the first to finish.
+    /// Stores the results of a loader that has timed out, but ignores its cancellation and is still the first to finish.
     private func storeLateResults(of loading: Task<Outcome, Never>, begunAt began: UInt64) {
         Task {
             guard case .success(let results) = await loading.value else { return }
@@ -123,7 +123,7 @@ struct LoadRun: Sendable {
         }
     }
 
-    /// Callers that arrived before the load `began` may have its result whatever has happened since.
+    /// Stores and shares one result; callers that arrived before the load `began` get it even if a change has overtaken it.
     private func finish(at position: Int, with outcome: Result<LoadResult, any Error>, begunAt began: UInt64)
         async
     {

@@ -1,8 +1,8 @@
 private import GridCollections
 
-/// A running loader, as the calls see it that it makes itself.
+/// The task-local context of a running loader, which the loader's own cache calls use to avoid deadlocks.
 ///
-/// It holds one permit, except while such a call waits: the load that it waits for may need that permit.
+/// The loader holds one permit, except while such a call waits, because the load that it waits for may need that permit.
 final class LoadScope: Sendable {
     private struct State {
         /// The keys that its calls wait for.
@@ -11,7 +11,7 @@ final class LoadScope: Sendable {
         var isOver = false
     }
 
-    /// That of the loader which the task belongs to.
+    /// The scope of the loader that the current task belongs to.
     @TaskLocal static var current: LoadScope?
 
     let keys: [[UInt8]]
@@ -24,7 +24,7 @@ final class LoadScope: Sendable {
 
     var awaitedKeys: [[UInt8]] { state.withLock { Array($0.awaited.values.joined()) } }
 
-    /// Takes over a permit.
+    /// Takes over the permit that the caller holds.
     init(of entries: NamespaceEntries, keys: [[UInt8]]) {
         self.entries = entries
         self.keys = keys
@@ -38,9 +38,9 @@ final class LoadScope: Sendable {
         givePermitBack()
     }
 
-    /// A call of the loader begins to wait for keys of `cache`; ``resume(after:)`` follows, unless this throws.
+    /// Gives up the permit while a call of the loader waits for keys of `cache`; call ``resume(after:)`` unless this throws.
     func suspend(for wait: TimedWait, keys: [[UInt8]], of cache: GridCache) throws(GridCacheError) {
-        // The keys of another member may be those of another cluster.
+        // Keys of another `GridCache` instance may belong to another cluster, so they are left out of the graph.
         let keys = cache === entries.cache ? keys : []
         // Noted first, so that of two loads which close a cycle together at least one sees it.
         state.withLock { $0.awaited[ObjectIdentifier(wait)] = keys }
@@ -51,7 +51,7 @@ final class LoadScope: Sendable {
         givePermitBack()
     }
 
-    /// That call has ended; the last one waits for a permit, unless it is interrupted.
+    /// Ends the wait of one call; the last waiting call takes a permit again, unless it is interrupted.
     func resume(after wait: TimedWait) async {
         state.withLock { $0.awaited[ObjectIdentifier(wait)] = nil }
         func isNeeded(in state: State) -> Bool {

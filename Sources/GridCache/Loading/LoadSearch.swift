@@ -1,19 +1,19 @@
 internal import GridNode
 
-/// Gets the values of the keys of one call that a read has not found: from other callers, or by taking the turn to load them.
+/// Gets the values that the first read of a call has missed: from other callers, or by loading them.
 ///
 ///     turn in Flights ──► permit ──► LeaseClaim ──► settled
 ///            ▲                           ├────────► granted, or unreachable ──► LoadRun
 ///            └──── woken by KeyWaits ◄───┴───────── busy
 ///
-/// A caller of several keys that has found some busy claims again only when none is. So it loads together what a failed
-/// load has left, and holds no lease while it waits. In ``Flights`` it focuses only on a key that is busy, or the callers behind it
-/// would wait for its other keys, too.
+/// A key is *busy* while another caller holds its lease. A call for several keys that has found some busy claims again only when
+/// none is. So it holds no lease while it waits, and loads all that failed loads have left in one call of its loader. In
+/// ``Flights`` it focuses only on a busy key, or the callers behind it would wait for its other keys, too.
 struct LoadSearch {
     /// What the caller waits for after a step.
     private enum Pause {
         case none
-        /// Something that happens in this process.
+        /// An event in this process.
         case alarm
         case invalidation(atMost: Duration)
     }
@@ -44,7 +44,7 @@ struct LoadSearch {
         caller = Caller(number: loader.entries.state.flights.nextNumber(), wait: wait)
     }
 
-    /// Returns something for every key, in their order.
+    /// Returns one result for each key, in their order.
     mutating func carryOut() async -> Result<[Finding], any Error> {
         let cancel = entries.options.softTimeout.map { time in
             entries.cache.host.schedule(after: time) { [caller] in caller.losePatience() }
@@ -59,7 +59,7 @@ struct LoadSearch {
             for index in indices { entries.state.count(findings[index]?.event ?? .miss) }
         }
         do {
-            // The timeout ends it.
+            // The caller's timeout bounds this loop.
             while true {
                 try await collect()
                 guard !open.isEmpty else { return .success(indices.compactMap { findings[$0] }) }
@@ -72,7 +72,7 @@ struct LoadSearch {
 
     // MARK: Waiting
 
-    /// Takes what loads and other callers have left, and ends the wait if it was interrupted.
+    /// Takes the results that loads and other callers have delivered, and throws if the wait was interrupted.
     private mutating func collect() async throws {
         switch caller.takeOwn() {
         case .success(let found):
@@ -102,7 +102,7 @@ struct LoadSearch {
         await entries.cache.host.waitForInvalidation(caller.wait.alarm, atMost: limit)
     }
 
-    /// Settles keys with their stale values, or throws `error`.
+    /// Uses the stale values of the failed keys; throws `error` if a key has none.
     private mutating func fallBack(_ failed: [Int], after error: any Error) async throws {
         if !Task.isCancelled { await takeStaleValues(of: failed.filter { findings[$0] == nil }) }
         if failed.contains(where: { findings[$0] == nil }) { throw error }
@@ -127,16 +127,16 @@ struct LoadSearch {
             return try await ask(claims: true)
         }
         guard !isQueuedForPermit else { return .alarm }
-        // A remembered absence, a stale value, a backoff and the wait for another's load need no permit.
+        // Look before queuing: a cached absence, a stale value, a backoff and the wait for another's load need no permit.
         let pause = try await ask(claims: false)
         guard !isBlocked else { return pause }
-        // A loader that waits for this call has begun already, and is to end before further ones begin.
+        // A nested call goes first, so that its running loader finishes before further loaders begin.
         permits.enqueue(caller.wait, isUrgent: LoadScope.current != nil)
         isQueuedForPermit = true
         return .none
     }
 
-    /// Asks about all open keys; a caller that `claims` them has a permit, which goes to its load or back.
+    /// Asks the primaries about all open keys; a caller that `claims` them holds a permit, which its load takes or it returns.
     private mutating func ask(claims: Bool) async throws -> Pause {
         let (asked, number) = (open, flights.nextNumber())
         let replies = await asked.concurrentMap { [loader, awaited] in
@@ -173,7 +173,7 @@ struct LoadSearch {
         flights.run(on: entries.cache.loadExecutor) { [caller] in caller.finish(with: await run.carryOut()) }
     }
 
-    /// Has the caller woken by one of the busy keys; it needs them all, so one is enough.
+    /// Registers for a change of one busy key; the caller needs all of them, so watching one is enough.
     private mutating func watch(_ busy: [(index: Int, limit: Duration)]) -> Pause {
         awaited.formUnion(busy.map(\.index))
         isBlocked = !busy.isEmpty
@@ -187,7 +187,7 @@ struct LoadSearch {
             alarm.ring()
         }
         watched = (index, wait)
-        // The next question asks the primary for news.
+        // Ask again at once, because only a request after this registration makes the primary send an invalidation.
         return .none
     }
 

@@ -4,22 +4,22 @@ internal import GridNode
 internal import GridReplication
 internal import GridStore
 
-/// The loader of one call with its keys, and what the call asks the primary of a key.
+/// The loader closure and the keys of one call, and the requests that the call sends to the primaries of those keys.
 final class Loader: Sendable {
-    /// Is given the indices of keys, and returns their results in that order.
+    /// Loads the keys with the given indices, and returns their results in that order.
     typealias Load = @Sendable ([Int]) async throws -> [LoadResult]
 
-    /// Is given a finding and its key, and returns it decoded if it is of use to the caller.
+    /// Decodes a result for a key; returns `nil` if the caller cannot use it.
     typealias Accept = @Sendable (Finding, [UInt8]) -> Finding?
 
     /// What the primary of a key says.
     enum Reply: Sendable {
-        /// The entry gives a value, or tells of a backoff.
+        /// The entry has a usable value, or shows a backoff.
         case settled(Caller.Outcome, FoundEntry)
         /// Another caller loads; ask again after this time at the latest.
         case busy(for: Duration)
         case granted(Lease)
-        /// Nobody loads, and no lease was asked for.
+        /// No load is running, and the caller has not claimed the lease.
         case free
         case unreachable
     }
@@ -51,7 +51,7 @@ final class Loader: Sendable {
         isAfterShutdown = entries.cache.namespaceStates.waits.isShutDown
     }
 
-    /// What there is for the keys with these indices, which a read has not found.
+    /// Loads, or waits for, the keys with these indices, which the first read has missed.
     func findings(at indices: [Int]) async throws -> [Finding] {
         try await withWait { wait in
             let scope = LoadScope.current
@@ -93,7 +93,7 @@ final class Loader: Sendable {
 
     // MARK: Asking the primary
 
-    /// Asks about a key, and for its lease if the caller `claims` it; one that `hasWaited` accepts how that load has ended.
+    /// Reads a key or, with `claims`, claims its lease; a caller that `hasWaited` for a load accepts its absence or failure.
     func ask(about index: Int, claims: Bool, hasWaited: Bool) async -> Reply {
         func outcome(of entry: FoundEntry, at wall: WallTime) -> Caller.Outcome? {
             finding(in: entry, of: index, at: wall, hasWaited: hasWaited).map { .success($0) }
@@ -107,7 +107,7 @@ final class Loader: Sendable {
         return rest.map { .busy(for: min($0, LeaseClaim.longestWait)) } ?? .free
     }
 
-    /// What a caller gets that cannot wait for a load.
+    /// The stale value for a caller whose load has failed or taken too long.
     ///
     /// It is looked up now, because a delete or an invalidation may have ended it during the load.
     func staleFinding(at index: Int) async -> Finding? {
@@ -124,7 +124,7 @@ final class Loader: Sendable {
             at: cache.replica, wall: wall)
         claim.keepsToken = true
         var (step, outcome) = (claim.begin(at: wall), Caller.Outcome?.none)
-        // A claim gives up after a few attempts.
+        // The loop ends, because a claim gives up after a few attempts.
         while true {
             switch step {
             case .send(let update):
@@ -137,7 +137,8 @@ final class Loader: Sendable {
             case .found(let entry): return outcome.map { .settled($0, entry) } ?? .free
             case .granted(let lease):
                 guard wall >= lateAt, !RequestUrgency.isUrgent else { return .granted(lease) }
-                // The claim has waited behind a backlog, and the lease might end before its first renewal.
+                // The claim has waited behind a backlog, so the lease might end before its first renewal. Claim it again,
+                // urgently.
                 return await RequestUrgency.$isUrgent.withValue(true) {
                     _ = await cache.perform(.update(lease.release, concern: .one))
                     return await self.claim(index, unless: settle)
@@ -173,7 +174,7 @@ final class Loader: Sendable {
         return finding.flatMap { accept($0, keys[index]) }
     }
 
-    /// The error for a caller that must not load now: what a load has thrown at this member, if one has.
+    /// The error for a caller during a backoff: that of the latest load on this member, or else `loadFailed`.
     private func backoff(in entry: FoundEntry, of index: Int, at wall: WallTime, hasWaited: Bool) -> (
         any Error
     )? {

@@ -3,14 +3,14 @@ internal import GridNode
 internal import GridReplication
 internal import GridStore
 
-// What the options of a namespace make of leases.
+// The rules for leases that depend on a namespace's options.
 extension NamespaceEntries {
     /// How often an update of a lease is sent at most.
     private static var sendCount: Int { 5 }
 
-    /// Repeats a conditional update that times out, within half of a caller's time.
+    /// Resends a conditional update that times out, within half of the namespace's timeout.
     ///
-    /// A busy cluster must not pass for one that is gone: every member would load the key, and none store it.
+    /// Otherwise members would take a busy cluster for an unreachable one: every member would load the key, and none store it.
     func performPatiently(_ request: CacheRequest) async -> (answer: CacheAnswer, isRepeated: Bool) {
         let end = cache.wall + options.timeout / 2 - cache.options.writeTimeout
         var (answer, count) = (await cache.perform(request), 1)
@@ -27,7 +27,7 @@ extension NamespaceEntries {
             && LeaseClaim.remainingLease(of: entry, at: wall, among: cache.replica.ownership) == nil
     }
 
-    /// Whether so many loads have failed that a caller must not load; for one that `hasWaited` for them, time does not matter.
+    /// Whether the key is in a backoff; a caller that `hasWaited` for the failed loads fails even after the backoff's end.
     func isBackingOff(_ entry: FoundEntry, at wall: WallTime, hasWaited: Bool) -> Bool {
         guard let failed = entry.failedLoads, failed.count >= NamespaceOptions.loadAttemptCount else {
             return false

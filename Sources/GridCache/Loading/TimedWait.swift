@@ -1,6 +1,6 @@
 private import GridCollections
 
-/// The wait of a caller for a value or a lock, or of a load for its loader; its timeout or the shutdown of the member interrupts it.
+/// A wait for a value, a lock or a loader, which its timeout or the member's shutdown interrupts.
 final class TimedWait: Sendable {
     let alarm = Alarm()
 
@@ -14,14 +14,14 @@ final class TimedWait: Sendable {
         alarm.ring()
     }
 
-    /// Requires that the task still waits.
+    /// Throws if the task was cancelled or the wait was interrupted.
     func check() throws {
         try Task.checkCancellation()
         if let interruption { throw interruption }
     }
 }
 
-/// The waits of one member.
+/// All waits of one member, so that a shutdown can interrupt them.
 final class TimedWaits: Sendable {
     private struct State {
         var waits: [ObjectIdentifier: TimedWait] = [:]
@@ -40,7 +40,7 @@ final class TimedWaits: Sendable {
         if !wasShutDown { for wait in all { wait.interrupt(with: .shutDown) } }
     }
 
-    /// Runs `body` with a wait of `timeout`, for a call that may have begun `afterShutdown`.
+    /// Runs `body` with a wait of `timeout`; the shutdown does not interrupt a call that began `afterShutdown`.
     func withWait<Output>(
         of timeout: Duration, on host: any NodeHost, afterShutdown: Bool,
         _ body: (TimedWait) async throws -> Output

@@ -1,6 +1,6 @@
-/// How many of some things took how long, as Prometheus counts them.
+/// A cumulative histogram of durations, in the form of Prometheus.
 package struct Histogram: Hashable, Sendable {
-    /// Everything that took no longer than `bound`.
+    /// The number of samples up to and including `bound`.
     package struct Bucket: Hashable, Sendable {
         package let bound: Duration
         package var count: UInt64
@@ -23,7 +23,7 @@ package struct Histogram: Hashable, Sendable {
         buckets = bounds.map { Bucket(bound: $0, count: 0) }
     }
 
-    /// Takes over what was counted elsewhere.
+    /// Makes a histogram from existing counts.
     package init(buckets: [Bucket], count: UInt64, sum: Duration) {
         self.buckets = buckets
         self.count = count

@@ -1,7 +1,7 @@
 // The metrics of a member: what is measured, what it is called, and what it means.
 
 extension MemberMetric {
-    /// In the order of the answers and of the reference.
+    /// All metrics, in the order of a scrape and of the reference page.
     package static let all = members + entries + loading + replication + zones + snapshots + formerNames
 
     private static let formerNames = [

@@ -1,5 +1,5 @@
 extension MemberMetric {
-    /// They have no series while all members are in one zone.
+    /// The metrics by zone, which have no series while all members are in one zone.
     static let zones = [
         byZone(.gauge, "gridcache_zone_members", "Members in a zone.") { .count($0.memberCount) },
         byZone(

@@ -2,7 +2,7 @@
 package struct MetricDefinition<Snapshot>: Sendable {
     package let name: String
     package let kind: MetricKind
-    /// One sentence.
+    /// The help text, in one sentence.
     package let help: String
     /// The names of the labels.
     package let labels: [String]

@@ -1,4 +1,4 @@
-/// What the numbers mean to Prometheus.
+/// The Prometheus type of a metric.
 package enum MetricKind: String {
     /// Only grows, until the process ends.
     case counter
@@ -18,7 +18,7 @@ package struct MetricSample: Sendable {
 }
 
 package enum MetricValue: Sendable {
-    /// A number as it is written.
+    /// A number in its text form.
     case number(String)
     case histogram(Histogram)
 

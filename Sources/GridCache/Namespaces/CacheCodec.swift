@@ -14,7 +14,7 @@
 public struct CacheCodec<Value>: Sendable {
     /// Turns a value into bytes.
     public let encode: @Sendable (Value) throws -> [UInt8]
-    /// Turns bytes into a value; it throws for bytes that are none, such as those of an earlier release of the app.
+    /// Turns bytes into a value; it throws for bytes that it cannot decode, such as those of an earlier release of the app.
     public let decode: @Sendable ([UInt8]) throws -> Value
     let decoder: DecoderID
 

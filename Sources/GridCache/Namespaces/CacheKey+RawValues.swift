@@ -1,4 +1,4 @@
-// Release 0.2.0 keys every type with a description by that, so the raw value never takes the place of one unasked.
+// Release 0.2.0 uses the description of any type that has one as its key, so the raw value must not silently replace it.
 
 extension CacheKey where Self: RawRepresentable, RawValue: LosslessStringConvertible {
     /// Calls `body` with the text of the raw value.

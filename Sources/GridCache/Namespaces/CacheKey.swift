@@ -13,6 +13,11 @@ private import GridCollections
 ///     extension Seat: CacheKey {
 ///         func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { "\(row)/\(number)".withKeyBytes(body) }
 ///     }
+///
+/// A type with a `description` but no `withKeyBytes` uses that description as its key, with a deprecation warning. If two keys
+/// have the same description, they share one entry, so a process can get the value that another has stored for the other key.
+/// Once a process has seen both keys, it appends the fields to every key of that type. From then on it neither reads nor deletes
+/// the entries under the former keys.
 public protocol CacheKey: Hashable, Sendable {
     /// Calls `body` with the bytes of the key, which are borrowed until it returns.
     func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result

@@ -1,6 +1,6 @@
 internal import GridReplication
 
-// Writes that depend on what is there.
+// Conditional writes.
 extension CacheNamespace {
     /// Stores `value` under `key` unless there is a value.
     ///

@@ -10,6 +10,13 @@ extension CacheNamespace {
     /// all callers fail until ``NamespaceOptions/failureBackoff`` is over. Cancelling a caller ends its wait and not the load. If
     /// the cluster cannot be reached, `load` runs once in this process.
     ///
+    /// The member renews the load's lease until ``NamespaceOptions/timeout``, even while Swift's cooperative pool is busy. If the
+    /// primary does not answer, the member sends its request up to five times, within half of that timeout. If no owner is
+    /// reachable, or the member is already shut down, the result is not stored, and failures start no backoff.
+    ///
+    /// A value that does not encode is returned and not stored; the waiting callers on this member all get the same instance. A
+    /// shutdown cancels the running loads. `load` may ask the cache for other keys.
+    ///
     /// - Parameters:
     ///   - key: the key within the namespace.
     ///   - tags: up to 32 tags for the loaded value; without any, a value that is reloaded keeps those that it has.
@@ -29,7 +36,7 @@ extension CacheNamespace {
         return value
     }
 
-    /// The same for an origin that may have no value; see ``NamespaceOptions/negativeTimeToLive``.
+    /// Gets or loads a value that the origin may not have; see ``NamespaceOptions/negativeTimeToLive``.
     @inlinable @_disfavoredOverload
     public func get(
         _ key: some CacheKey, tags: [String] = [], orLoad load: @escaping @Sendable () async throws -> Value?
@@ -51,7 +58,7 @@ extension CacheNamespace {
         return value
     }
 
-    /// The same for an origin that may have no value.
+    /// Gets or loads a value that the origin may not have, and that is not older than `version`.
     @_disfavoredOverload
     public func get(
         _ key: some CacheKey, atLeast version: EntryVersion?, tags: [String] = [],
@@ -63,7 +70,8 @@ extension CacheNamespace {
 
     /// The values of many keys; `load` is given those that are missing and that no other caller is loading.
     ///
-    /// A key that `load` leaves out has no value. It is called again, with all that is left, if loads of other callers fail.
+    /// A key that `load` leaves out has no value. If loads of other callers fail, `load` is called again with all keys that are
+    /// still missing. An error of `load` counts as a failed load of each of its keys.
     ///
     /// - Throws: what the loader of a single key throws.
     public func get<Key: CacheKey>(
@@ -95,7 +103,7 @@ extension CacheNamespace {
         return value
     }
 
-    /// The same for an origin that may have no value.
+    /// Gets or loads a value that the origin may not have, and whose tags and expiry depend on the value.
     @inlinable @_disfavoredOverload
     public func get(
         _ key: some CacheKey, tags: [String] = [], orLoad load: @escaping @Sendable () async throws -> Value?,
@@ -105,7 +113,7 @@ extension CacheNamespace {
         return try await value(named: name(of: key), tags: tags, allowsAbsence: true, storing: options, load)
     }
 
-    /// The same for many keys.
+    /// Gets or loads the values of many keys, whose tags and expiry depend on each value.
     public func get<Key: CacheKey>(
         keys: [Key], tags: [String] = [],
         orLoad load: @escaping @Sendable ([Key]) async throws -> [Key: Value],
@@ -114,7 +122,7 @@ extension CacheNamespace {
         try await values(of: keys, tags: tags, storing: options, load)
     }
 
-    /// Returns when the loads have ended that run on this member now, those in the background included.
+    /// Waits for the loads that are running on this member now, including those in the background.
     public func waitForLoads() async { for task in entries.state.flights.tasks { await task.value } }
 
     // MARK: Reading first
@@ -168,10 +176,10 @@ extension CacheNamespace {
         } catch {
             if case .invalidKey = error { throw error }
             if case .notAString = error { throw error }
-            // The cache is not needed for a value.
+            // Any other failure of the cache counts as a miss, since the loader can still supply the value.
             return nil
         }
-        // What does not decode is counted, and is a miss.
+        // A value that does not decode is counted, and is a miss.
         guard let entry, let value = try? decoded(entry.value, named: name) else { return nil }
         entries.state.count(.hit)
         return (value, entries.needsRefresh(entry))
@@ -179,7 +187,7 @@ extension CacheNamespace {
 
     // MARK: Values and bytes
 
-    /// `load` is given indices of `names`.
+    /// Makes the ``Loader`` of a call; `load` is given indices into `names`.
     private func loader(
         of names: [[UInt8]], tags: [String], allowsAbsence: Bool,
         storing options: (@Sendable (Value) -> EntryOptions)?,
@@ -197,7 +205,7 @@ extension CacheNamespace {
     private func accept(_ finding: Finding, named name: [UInt8], allowsAbsence: Bool) -> Finding? {
         switch finding.content {
         case .bytes(let bytes):
-            // What does not decode is loaded again.
+            // A value that does not decode is loaded again.
             guard let value = try? entries.value(of: bytes, named: name, decode: codec.decode) else {
                 return nil
             }

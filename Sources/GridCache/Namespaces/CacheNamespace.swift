@@ -7,7 +7,8 @@ internal import GridStore
 ///     let users = cache.namespace("users", of: User.self, expiring: .after(.seconds(300)))
 ///     let user = try await users.get(id, tags: ["team:7"]) { try await database.user(id) }
 ///
-/// A value is kept under the key `name:key`, where clients of a sidecar can read and delete it. See <doc:LoadingValues>.
+/// A value is kept under the key `name:key`, where clients of a sidecar can read and delete it; a `:` or `%` in the name is
+/// percent-encoded. See <doc:LoadingValues>.
 public struct CacheNamespace<Value: Sendable>: Sendable {
     @usableFromInline let entries: NamespaceEntries
     @usableFromInline let codec: CacheCodec<Value>
@@ -118,7 +119,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
         try await entries.cache.delete(keys.map { name(of: $0) }, concern: entries.writeConcern)
     }
 
-    /// Ends every value that was stored through the namespace, in about one round trip however many there are.
+    /// Invalidates every value that was stored through the namespace, in about one round trip however many there are.
     ///
     /// - Throws: ``GridCacheError``, as ``GridCache/GridCache/invalidate(tag:)`` does.
     public func clear() async throws(GridCacheError) { try await entries.cache.clear(namespace: name) }
@@ -140,7 +141,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
             expiry: entries.cache.expiryChange(expiry ?? entries.expiry, of: name, mayBeStale: true))
     }
 
-    /// A value that does not decode is left to the slow path, which counts it.
+    /// The value, if this member's memory can answer; one that does not decode is left to the slow path, which counts it.
     @inlinable
     func localValue(of key: some CacheKey) -> Value? {
         let value: Value?
@@ -156,7 +157,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
         return value
     }
 
-    /// Returns the other keys, each once.
+    /// Adds the values that this member's memory has to `values`; returns the other keys, each once.
     func readLocally<Key: CacheKey>(_ keys: [Key], into values: inout [Key: Value]) -> [Key] {
         var seen: Set<Key> = []
         return keys.filter { key in

@@ -2,11 +2,12 @@ private import GridCollections
 
 /// Names the keys of types that rely on their `description`, and finds the types for which that is ambiguous.
 ///
-/// The compiler cannot tell those from the others, whose keys must keep their names. So recent keys are remembered. Once two unequal
-/// keys of a type have had one description, this process names all keys of that type by their fields, too.
+/// The compiler cannot tell those types from the ones with unique descriptions, whose keys must keep their names. So this class
+/// remembers recent keys. Once two unequal keys of a type have had the same description, this process appends the fields to the
+/// names of all keys of that type.
 final class DescribedKeys: Sendable {
     private struct State {
-        /// By the hash of the description; the latest key wins.
+        /// Recent keys, indexed by the hash of their description; a later key replaces an earlier one.
         var recent = [(description: String, key: any CacheKey)?](repeating: nil, count: 4_096)
         var ambiguousTypes: Set<ObjectIdentifier> = []
     }
@@ -32,7 +33,7 @@ final class DescribedKeys: Sendable {
         return description + "#" + Self.fields(of: key, depth: 0)
     }
 
-    /// The same text in every process.
+    /// The fields of a value as text, which is the same in every process.
     private static func fields(of value: Any, depth: Int) -> String {
         let mirror = Mirror(reflecting: value)
         guard depth < 16, !mirror.children.isEmpty else {

@@ -48,7 +48,7 @@ extension GridCache {
         namespace(name, codec: .text, expiring: expiry, options: options)
     }
 
-    /// Ends every value of a namespace.
+    /// Invalidates every value of a namespace.
     package func clear(namespace name: String) async throws(GridCacheError) {
         _ = try await find(.invalidate([name.withCacheBytes { TagID(namespace: $0) }]))
     }

@@ -30,7 +30,7 @@ struct HeapFootprint {
         capacity == 0 ? 0 : allocation(of: (capacity * 4 + 2) / 3 * stride, header: 72)
     }
 
-    /// What all elements hold, by a sample that is spread over them.
+    /// The heap memory of all elements, estimated from an evenly spread sample.
     fileprivate mutating func measure<Elements: Collection>(allOf elements: Elements) -> Int {
         guard !_isPOD(Elements.Element.self), !elements.isEmpty else { return 0 }
         let (count, sampleCount) = (elements.count, min(elements.count, Self.sampleCount))

@@ -21,19 +21,19 @@ enum LocalValue {
     /// A ``Decoded`` of the namespace's type.
     case decoded(any AnyObject & Sendable)
     case bytes([UInt8])
-    /// The same, where what they decode to may be kept.
+    /// Bytes whose decoded value may be kept for later hits.
     case bytesToKeep([UInt8])
     case nothing
 }
 
-/// The hits of one namespace handle: its entries in the store and the near cache, and the values that were decoded from them.
+/// The fast path of one namespace handle: reads from the store and the near cache, and the values decoded from them.
 struct LocalValues: ~Copyable, Sendable {
     /// Which decoded values callers may share.
     private enum Sharing: UInt8, AtomicRepresentable {
         /// The type has yet to be examined.
         case unknown
         case all
-        /// Each is searched for instances of classes; once one has held any, none is shared.
+        /// Each value is searched for instances of classes; once one has held any, no further value is shared.
         case searched
         case never
     }
@@ -42,7 +42,7 @@ struct LocalValues: ~Copyable, Sendable {
     private let replica: Replica
     private let store: ShardedStore
     private let isClockReal: Bool
-    /// From how long before its expiry on a value needs more than to be read, in milliseconds.
+    /// This many milliseconds before its expiry, a value leaves the fast path, to be refreshed or have its expiry extended.
     private let lead: UInt64
     private let decoder: DecoderID
     private let sharing: Atomic<Sharing>
@@ -61,7 +61,7 @@ struct LocalValues: ~Copyable, Sendable {
         mayHaveDecoded = Atomic(isOn && decoder.minimumKeptByteCount == 0)
     }
 
-    /// The value under a name, if this member holds one that needs nothing but to be read.
+    /// The value under a name, if this member holds one that is not due for a refresh or a new expiry.
     @inline(__always)
     func value(named name: Span<UInt8>) -> LocalValue {
         let fingerprint = store.fingerprint(of: name)
@@ -95,7 +95,7 @@ struct LocalValues: ~Copyable, Sendable {
         ) { expiry in
             let time = WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead))
             guard hasPassed(time) else { return false }
-            // The store removes what has expired, so it must not be told that of a value which is only due for renewal.
+            // The store removes an entry that is reported as expired, so do not report one that is only due for renewal.
             isDue = true
             return hasPassed(expiry)
         }
@@ -107,13 +107,13 @@ struct LocalValues: ~Copyable, Sendable {
         byteCount >= decoder.minimumKeptByteCount && sharing.load(ordering: .relaxed) != .never
     }
 
-    /// The value of `bytes`, which are or were under the name; it is kept, or has been, if those are what this member holds.
+    /// Decodes `bytes`, or reuses their decoded value; it keeps the result if this member still holds those bytes under the name.
     func value<Value: Sendable>(
         of bytes: [UInt8], named name: Span<UInt8>, decode: ([UInt8]) throws -> Value
     ) rethrows -> Value {
         guard keeps(byteCount: bytes.count) else { return try decode(bytes) }
         let (values, fingerprint) = (replica.decodedValues, replica.fingerprint(of: name))
-        // The encoded length stands in for what reflection cannot see, and until the value is decoded.
+        // Until the value is decoded, and for what reflection cannot see, its size is estimated from the encoded length.
         let (boxByteCount, leastHeapByteCount) = (32 + MemoryLayout<Value>.stride, bytes.count * 3 / 2)
         guard values.admits(fingerprint, byteCount: boxByteCount + leastHeapByteCount),
             let version = replica.version(holding: bytes, forKey: name, at: cache.wall)

@@ -79,7 +79,7 @@ final class NamespaceEntries: Sendable {
 
     // MARK: Reading
 
-    /// The value, if this member holds one that needs nothing but to be read.
+    /// The value, if this member holds one that is not due for a refresh or a new expiry.
     @usableFromInline
     func localValue(forKey key: Span<UInt8>) -> LocalValue {
         guard isLocalReadEnough else { return .nothing }
@@ -117,7 +117,7 @@ final class NamespaceEntries: Sendable {
 
     /// The live entry under a name, from whichever member has it; a sliding expiry is renewed.
     ///
-    /// It follows ``localValue(forKey:)``, which has looked for a near copy; the data plane finds one that is due for renewal.
+    /// It is called after ``localValue(forKey:)``, so it does not check the near cache itself; the data plane does that.
     func entry(named name: [UInt8], atLeast version: EntryVersion?) async throws(GridCacheError)
         -> FoundEntry?
     {

@@ -7,7 +7,7 @@ public struct NamespaceOptions: Hashable, Sendable {
     ///
     /// A renewal is a write, so it happens only when an eighth of the time has passed since the last one.
     public var slidesExpiry = false
-    /// How long it is remembered that a loader returned `nil` (negative caching); `nil` asks the origin each time.
+    /// How long a loader's `nil` is cached (negative caching); without it, only the callers that waited for that load get it.
     public var negativeTimeToLive: Duration?
     /// A value that is read less than this before its expiry is reloaded in the background.
     public var refreshAhead = Duration.zero
@@ -16,16 +16,24 @@ public struct NamespaceOptions: Hashable, Sendable {
     /// For this long after its expiry, a value is returned when its load fails or times out, and at once after a failure.
     public var staleIfError = Duration.zero
     /// How long a caller waits for a value, and after how long a load is cancelled.
+    ///
+    /// A cancelled load counts as failed. If its loader still returns a value, the cache stores it unless the key has changed.
     public var timeout = Duration.seconds(30)
     /// How long a caller waits before it takes a value within ``staleIfError``, while the load goes on; `nil` for ``timeout``.
     public var softTimeout: Duration?
     /// How long others wait for a member that has stopped renewing its lease, before one of them takes over.
+    ///
+    /// A full member evicts a lease only as a last resort, and a second caller may then load the key.
     public var leaseDuration = Duration.seconds(10)
     /// How long a key is not loaded after three loads have failed in a row; zero for no backoff.
     ///
-    /// Every further failure doubles it, up to eight times as long.
+    /// Every further failure doubles it, up to eight times as long. Meanwhile a caller gets the error of the latest failed load
+    /// on its own member or, if none ran there, ``GridCacheError/loadFailed(key:retryAfter:)``. A successful load, a write, a
+    /// delete or an invalidation ends the backoff.
     public var failureBackoff = Duration.seconds(1)
     /// How many loads of the namespace may run on this member at a time; `nil` for no limit.
+    ///
+    /// Further callers queue. A loader does not count while it waits for other keys.
     public var maximumConcurrentLoadCount: Int?
     /// Which values this member keeps decoded, and so returns to several callers.
     public var decodedValues = DecodedValueSharing.unlessClasses
@@ -67,7 +75,7 @@ public struct NamespaceOptions: Hashable, Sendable {
         self.writeConcern = writeConcern
     }
 
-    /// After how many failed loads in a row those who wait for a key fail, and its backoff begins.
+    /// After this many failed loads in a row, the callers that wait for a key fail, and its backoff begins.
     static let loadAttemptCount = 3
     private static let maximumBackoffDoublingCount = 3
 

@@ -15,7 +15,7 @@ public struct NamespaceStatistics: Hashable, Sendable {
     public var decodeFailureCount: UInt64 = 0
     /// Calls of a loader that have ended; one call of a bulk loader counts once.
     public var loadCount: UInt64 = 0
-    /// Those that threw, timed out or were ended by a shutdown.
+    /// Loader calls that threw, timed out or were ended by a shutdown.
     public var loadFailureCount: UInt64 = 0
     /// Loaded values that were not stored, because a write, a delete, an invalidation or another load overtook the load.
     public var overtakenLoadCount: UInt64 = 0
@@ -46,7 +46,7 @@ final class NamespaceState: Sendable {
         counts[event.rawValue].wrappingAdd(times, ordering: .relaxed)
     }
 
-    /// The same for a hit of the fast path.
+    /// Counts a hit of the fast path.
     @inline(__always)
     func countHit() { hits.increment() }
 

@@ -11,7 +11,7 @@ struct SchemaValues {
     /// What a codec throws for an entry that holds only values of other versions.
     struct OtherVersion: Error {}
 
-    /// Entries that never expire would otherwise keep the value of every release.
+    /// The limit on versions per entry; entries that never expire would otherwise keep the value of every release.
     private static let maximumCount = 3
     /// Neither UTF-8 nor JSON begins like this.
     private static let magic: [UInt8] = [0xFE] + "GCschm".utf8 + [1]

@@ -13,10 +13,10 @@
 struct ValueSemantics {
     private static let maximumDepth = 64
 
-    /// Whether no value of the type holds an instance; if that cannot be told, each value has to be looked at.
+    /// Whether every value of the type is free of instances; `false` means that each value has to be checked.
     static func holds<Value>(forAllOf type: Value.Type) -> Bool { holds(forAllOf: type, within: []) }
 
-    /// The same for one value; it takes about as long as decoding the value from JSON.
+    /// Whether this value holds no instance; the check takes about as long as decoding the value from JSON.
     static func holds<Value>(for value: Value, depth: Int = 0) -> Bool {
         if isPlain(Value.self) { return true }
         guard depth < maximumDepth, !(Value.self is AnyClass) else { return false }
@@ -30,7 +30,7 @@ struct ValueSemantics {
         return mirror.children.allSatisfy { _openExistential($0.value, do: check) }
     }
 
-    /// `outer`: the types whose fields are being looked at; a recursive type holds if its other fields do.
+    /// `outer` has the enclosing types that are being checked; a recursive type passes if its other fields do.
     private static func holds<Value>(forAllOf type: Value.Type, within outer: [Any.Type]) -> Bool {
         if isPlain(type) || outer.contains(where: { $0 == type }) { return true }
         guard outer.count < maximumDepth else { return false }
@@ -43,7 +43,7 @@ struct ValueSemantics {
         return !parts.isEmpty
     }
 
-    /// Those of a struct or tuple; none of any other type, and where the standard library does not tell them.
+    /// The field types of a struct or tuple; empty for any other type, and where the standard library does not expose them.
     private static func fieldTypes<Value>(of type: Value.Type) -> [Any.Type] {
         var types: [Any.Type] = []
         #if os(Linux)

@@ -13,7 +13,7 @@ extension GridCache {
     /// The defaults make a usable single member that only this machine can reach. A member that others are to find
     /// needs a fixed ``listenAddress`` and, unless it is the first, ``seeds``.
     public struct Options: Hashable, Sendable {
-        /// Where the settings are kept that the sidecar and the simulator have too, except the memory limit.
+        /// The settings that the sidecar and the simulator have too, except the memory limit.
         var member = MemberSettings()
 
         /// What the member has in common with the other members of its cluster.
@@ -190,7 +190,7 @@ extension GridCache {
         }
         /// Whether values of 32 to 1,023 bytes are compressed with a dictionary that the member learns from the first ones.
         ///
-        /// Records that resemble each other take about half the memory, and longer to be written and read; see <doc:MemoryAndEviction>.
+        /// Records that resemble each other take about half the memory, and longer to be written and read; see <doc:Sizing>.
         public var trainsCompressionDictionary: Bool {
             get { member.trainsDictionary }
             set { member.trainsDictionary = newValue }
@@ -310,7 +310,7 @@ extension GridCache {
     }
 }
 
-// What each option may be.
+// The permitted ranges of the options.
 extension GridCache.Options {
     func checkCounts(_ problems: inout Problems) {
         problems.require(0...100, contains: weight, "weight")

@@ -2,7 +2,7 @@ internal import GridNode
 internal import GridStore
 
 extension GridCache {
-    /// Which entries a member may evict when its memory is full; see <doc:MemoryAndEviction>.
+    /// Which entries a member may evict when its memory is full; see <doc:Sizing>.
     @nonexhaustive
     public enum EvictionPolicy: Hashable, Sendable {
         /// Any entry, as with Redis's `allkeys-*` policies.

@@ -10,7 +10,7 @@ internal import GridRuntime
 internal import GridStore
 
 extension GridCache.Options {
-    /// What the runtime needs, after everything has been checked together.
+    /// Validates all options, and returns the runtime's configuration.
     ///
     /// - Throws: ``GridCacheError/invalidOptions(_:)`` with every problem.
     package func runtimeConfiguration() throws(GridCacheError) -> RuntimeConfiguration {

@@ -5,11 +5,11 @@ internal import GridSnapshotFormat
 public struct CacheSnapshots: Sendable {
     /// A complete snapshot of the cluster.
     public struct Saved: Hashable, Sendable {
-        /// What `gridctl snapshot` and ``SnapshotOptions/sourceID`` know it by.
+        /// The ID of the snapshot, for `gridctl snapshot` and ``SnapshotOptions/sourceID``.
         public let id: String
         /// How many entries it has.
         public let entryCount: Int
-        /// The size of its parts, those included that an earlier snapshot has written.
+        /// The size of its parts, including those that an earlier snapshot has written.
         public let byteCount: Int
     }
 
@@ -49,6 +49,6 @@ public struct CacheSnapshots: Sendable {
 }
 
 extension GridCache {
-    /// Saves snapshots, and tells how they stand.
+    /// The member's snapshots: their status, and saving one on demand.
     public var snapshots: CacheSnapshots { CacheSnapshots(service: host.snapshots) }
 }

@@ -45,7 +45,7 @@ public struct SnapshotOptions: Hashable, Sendable {
     public var shutdownTimeout = Duration.seconds(60)
     /// The snapshots of another cluster, which a new cluster starts from if it has none at ``url``; they are never changed.
     public var sourceURL = ""
-    /// Which of those; empty for the latest.
+    /// The ID of the snapshot to restore from ``sourceURL``; empty for the latest.
     public var sourceID = ""
 
     /// Needed for an `s3://` URL.
@@ -56,7 +56,7 @@ public struct SnapshotOptions: Hashable, Sendable {
     public var region = ""
     /// Whether the bucket is named in the path; `nil` does that for any endpoint but Amazon's.
     public var usesPathStyle: Bool?
-    /// A file like `~/.aws/credentials`; empty for the sources in <doc:SnapshotsInS3>.
+    /// A file like `~/.aws/credentials`; empty for the sources in <doc:Snapshots>.
     public var credentialsFile = ""
     /// The CA certificates, in PEM, that verify the S3 server; empty for `AWS_CA_BUNDLE`, or else the system's.
     public var authoritiesFile = ""
