@@ -2,6 +2,9 @@
 ///
 /// Each `redis.call` and `redis.pcall` has to name its command literally, with `KEYS[1]` as the key or a variable that is declared as
 /// `local name = KEYS[1]`. Those may appear nowhere else, so nothing assigns to them. In doubt there is no proof.
+///
+/// A ``Pipeline`` orders a script only against requests for its declared key. Without this proof later commands wait for the
+/// script, because it could otherwise read what one of them writes to another key.
 struct ScriptScanner {
     /// They lead to `redis` and `KEYS` without naming them.
     private static let detours: Set<String> = ["_G", "loadstring"]

@@ -11,6 +11,9 @@ import GridReplication
 import GridRuntime
 
 /// The topology for clients of Redis Cluster, kept ready so that no silent member delays them; from any thread.
+///
+/// It asks for missing client addresses in the background. A command waits only for a member that has just joined, and at most
+/// for one read timeout.
 final class ClusterDirectory: Sendable {
     private struct Snapshot {
         let placement: UInt64

@@ -7,6 +7,9 @@ import GridRuntime
 /// Wakes a client whose command is blocked, when its turn in the ``WaitingLines`` has come and when its time is over.
 ///
 /// Confined to the thread of its loop.
+///
+/// A blocked command waits at the node of its client, which retries it when one of its keys changes. Primaries therefore keep
+/// no queue of blocked clients, and nothing has to move in a handoff.
 final class BlockedClient: @unchecked Sendable {
     // `@unchecked Sendable`: other threads only submit a job to the loop.
 
