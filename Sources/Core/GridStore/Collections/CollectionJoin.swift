@@ -9,6 +9,9 @@ import GridVersioning
 ///
 /// If the older state changes what the newer one shows, the result gets a version above both, so that it replaces both everywhere.
 ///
+/// An older copy can thus still contribute elements. So repair and handoff send an older copy of a collection, where they would
+/// drop an older string.
+///
 /// Source: Shapiro, Preguiça, Baquero, Zawirski, "A comprehensive study of Convergent and Commutative Replicated Data Types" (2011),
 /// the LWW-element-set.
 struct CollectionJoin {

@@ -23,7 +23,10 @@ private import Synchronization
 /// Compresses small values by what they have in common with others, such as the names of fields.
 ///
 /// The dictionary is a sample of the first values, and never changes once it is full. It stays within its store: what refers to it is
-/// expanded before it leaves. See <doc:Store>.
+/// expanded before it leaves, so members need not agree on a dictionary.
+///
+/// Training a dictionary with Zstandard would add a dependency for little gain. The sampled bytes stay in memory after their
+/// keys are deleted, and the stored size of an entry reveals how much its value resembles the samples.
 @safe final class DictionaryCompressor: Sendable {
     /// Shorter values cannot save a granule, and longer ones repeat themselves.
     static var valueByteCounts: Range<Int> { 32..<1_024 }

@@ -18,6 +18,9 @@ package struct KeySpaceUsage: Hashable, Sendable {
 /// What each key space takes and may take; all shards of a store share it.
 ///
 /// Nothing is added up for number 0 before it has a limit, so that writers of different shards have no counter in common.
+///
+/// A limit covers all shards together. A quota per shard would reject values of modest size, because each shard would get only
+/// a sliver of the limit. A store per database would multiply digests, handoffs and scans by 16.
 final class KeySpaceLedger: Sendable {
     /// Where the eviction from a key space goes on.
     private struct Hand {
@@ -120,7 +123,7 @@ final class KeySpaceLedger: Sendable {
 
     /// Evicts from a key space, in whatever shard, while it takes too much; no shard may be locked.
     ///
-    /// Each has a hand that goes round all shards and passes over the pages on which it has nothing; see <doc:Store>.
+    /// Each has a hand that goes round all shards and passes over the pages on which it has nothing.
     @inline(never)
     func trim(_ space: KeySpace, sparing key: Span<UInt8>, in shards: [LockedShard], at now: WallTime) {
         accounts[Int(space.number)].hand.withLock { hand in

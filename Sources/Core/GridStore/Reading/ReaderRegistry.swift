@@ -10,6 +10,9 @@ import Synchronization
 /// processor may begin to read before it has written that word. It is the writers who see to the order, by a fence in all
 /// threads: there are far fewer of those than reads. Threads beyond the first 64 have no record and read within the lock.
 ///
+/// With a seqlock, copying a value during a write would be a data race, and the store could never unmap a page that a reader
+/// might be in. Shared epoch counters and reader-writer locks would add an atomic update to every read.
+///
 /// Source: Desnoyers, McKenney, Stern, Dagenais, Walpole, "User-Level Implementations of Read-Copy Update" (IEEE TPDS 2012),
 /// section 5.3.
 final class ReaderRegistry: Sendable {
