@@ -8,6 +8,10 @@ package import GridTransport
 /// Connects members by QUIC (RFC 9000), for ways that are long or lose packets.
 ///
 /// Each connection has a UDP socket of its own on both sides, so it can be handed from loop to loop as one of TCP can.
+///
+/// Each connection has one bidirectional stream, because ngtcp2 0.12 never returns credit for unidirectional ones. One
+/// connection per pair of nodes would make probes share a thread and a congestion window with transfers. The TLS library is
+/// GnuTLS, because the OpenSSL of Debian 12 has no QUIC.
 package final class QUICCarrier: Carrier {
     package var transportProtocol: TransportProtocol { .quic }
 

@@ -53,6 +53,10 @@ package protocol HandedOverStream: Sendable {
 }
 
 /// A way in which members are connected.
+///
+/// The simulator performs the effects of a `LinkTable` directly, because a carrier belongs to an event loop with a thread and a
+/// real clock. If the core comes to rely on a new guarantee of the transport, that guarantee therefore needs two tests: one in
+/// the suite "Contract of a transport", and one for the simulated network.
 package protocol Carrier: Sendable {
     var transportProtocol: TransportProtocol { get }
     /// Whether both ends of a connection prove that they may talk to each other.

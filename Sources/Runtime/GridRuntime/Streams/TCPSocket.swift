@@ -4,7 +4,8 @@ private import GridDeterminism
 
 /// The descriptor of one TCP connection, of which libuv says when it can be read or written to.
 ///
-/// It is read and written here, not by a stream of libuv; see <doc:Transports>. What each read uses goes without checks for
+/// This class makes the system calls itself, which avoids the two callbacks per read and the output copy of a libuv stream. A
+/// custom poller would save little, and need a second implementation for macOS. What each read uses goes without checks for
 /// overlapping access, as in ``TCPStream``.
 @safe final class TCPSocket: LoopHandle {
     // Memory safety: the handle was made for polling, and keeps this object until libuv calls back no more.
