@@ -2,6 +2,9 @@ package import GridIdentity
 package import GridMembership
 
 /// Checks that nobody is declared dead who runs and can be reached.
+///
+/// A death is excused until 30 s after a fault of either member. It is also excused while the network loses more than 20% of
+/// its packets, or is too slow for three round trips per probe interval.
 package struct DeathChecker {
     package init() {}
 

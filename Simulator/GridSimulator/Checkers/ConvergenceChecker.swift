@@ -3,6 +3,8 @@ package import GridDeterminism
 /// Checks that the owners of a key hold the same value of it, or none.
 ///
 /// What is over does not count: each owner forgets deletions and expired values at a moment of its own.
+///
+/// An owner may lack what it has evicted. What it does hold must be the newest version once anti-entropy has had its rounds.
 package struct ConvergenceChecker {
     package init() {}
 

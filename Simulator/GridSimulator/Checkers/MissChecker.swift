@@ -1,4 +1,7 @@
 /// Checks that "missing" is only said when somebody who should know holds nothing.
+///
+/// A read is excused if an owner had evicted the key, may not have it yet, or is removing it. The excused share therefore grows
+/// with the number of reads that meet full memory.
 package struct MissChecker {
     package init() {}
 

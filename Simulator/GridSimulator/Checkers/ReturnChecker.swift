@@ -5,6 +5,13 @@ package import GridVersioning
 /// A version counts once all owners know of it, or of something newer, in a part of the cluster that has most of its members: what the
 /// smaller part does may be undone when the two were apart for longer than deletions are remembered. Like every write it may be lost
 /// with the last process that knows of it; an older value that a former owner still had is then the newest there is.
+///
+/// The inspector excuses an older value if the run had a fault, a process has ended, and a store has evicted the newer version.
+/// The process that ended may have been the only one to know that the owner had missed that version.
+///
+/// The consistency model also permits two other cases. A delete older than `tombstone_grace` may be undone if no side had a
+/// majority, or if all nodes that knew of it were cut off from that side. A write accepted by a node that no other knew yet may
+/// outlive a delete by the others.
 package struct ReturnChecker {
     /// The latest deletions that were acknowledged, and of which not all owners were seen to know.
     private var deletions: [Version?]

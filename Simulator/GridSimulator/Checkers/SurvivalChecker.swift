@@ -2,6 +2,9 @@ package import GridDeterminism
 package import GridVersioning
 
 /// Checks that acknowledged writes are not lost while a process lives that held them when they were acknowledged.
+///
+/// After a partition longer than half of `tombstone_grace`, one side may discard entries of that age. What all owners held must
+/// survive even then, unless the run deletes keys; see the scenarios `long-absence` and `lonely-survivor`.
 package struct SurvivalChecker {
     /// A write whose client was told that it is done.
     package struct AcknowledgedWrite: Sendable {

@@ -6,6 +6,10 @@ import GridStore
 import GridVersioning
 
 /// Judges what the owners hold of one collection in the end: for each member, the change with the latest stamp has won.
+///
+/// The merge is excused if a store has evicted in the slot, or if the side of a partition that made a change may have expired
+/// afterwards. A change need not win if a crash can have lost it, or if a change without a reply may be later. An owner that
+/// holds nothing and has evicted in the slot is not compared with the others.
 struct CollectionMerge {
     /// What a call does to one member.
     private enum Effect: Equatable {

@@ -4,6 +4,9 @@ import GridSimulatedCluster
 import GridVersioning
 
 /// Judges the calls about one collection before the first fault: their replies are those of the changes in the order of their versions.
+///
+/// A reply is excused if the whole key is missing, and a store has evicted in its slot since the last change. A change without
+/// a reply ends the model of its key.
 struct CollectionOrder {
     /// How far a read of any owner's copy may lag.
     private static let longestLag = Duration.seconds(1)

@@ -7,6 +7,8 @@ import GridVersioning
 ///
 /// Such writes are ordered by timestamp alone. Once a node has acknowledged one, it reads that version or a later one, and misses
 /// only if something later may have removed the key.
+///
+/// A read is excused if a store has evicted an entry of the slot that is at least as new as the write.
 struct LocalWrites {
     /// The newest write that a node has acknowledged.
     private struct Write {

@@ -11,6 +11,8 @@ import GridVersioning
 ///
 /// The verdicts rest on the replies. Stores are looked at for two things: what was evicted, and the state from which the
 /// model of a key resumes after a fault.
+///
+/// The keys of a transaction are judged one by one, so this does not check atomicity; ``LedgerAudit`` does.
 final class ModelChecker {
     /// A call that is under way.
     struct Ticket {

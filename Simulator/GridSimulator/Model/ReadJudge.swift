@@ -4,6 +4,9 @@ import GridSimulatedCluster
 import GridVersioning
 
 /// Compares what a read or a listing says of a key with the states that it may have met.
+///
+/// The rule `presence` excuses a miss if one store had evicted an entry that another owner held. The rule `olderValue` excuses
+/// nothing.
 struct ReadJudge {
     /// The oldest state that a rule lets the request see.
     private struct Floor {

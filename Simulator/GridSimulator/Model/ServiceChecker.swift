@@ -3,6 +3,9 @@ import GridReplication
 import GridSimulatedCluster
 
 /// Checks that requests are answered without errors where the contract promises it.
+///
+/// A failure is excused at a node that is starting or leaving, for a read that demands a proven age or version, for a quorum
+/// during a join or leave, and for an overload that the scenario causes with tiny outboxes.
 struct ServiceChecker {
     /// What is true of the cluster during one request.
     struct Circumstances {

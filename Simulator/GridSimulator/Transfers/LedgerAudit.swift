@@ -8,6 +8,10 @@ import GridVersioning
 /// Judges the balances in a ``Ledger``.
 ///
 /// The sum is kept if each write builds on the one before it in its account, and a transfer writes both accounts or neither.
+///
+/// An account is excused if a store has evicted in its slot. A write need not build on the one before it if two primaries made
+/// them under faults, or if a call with an unknown outcome may lie between them. The owners may lack the last write if a crash
+/// can have lost it.
 struct LedgerAudit {
     private struct Write {
         let entry: Ledger.Entry
