@@ -1,4 +1,7 @@
 /// The kinds of traces; the raw value is the name on a command line.
+///
+/// All are text in UTF-8, or in UTF-16 with a byte order mark, with any line ending. A malformed line is an error, but a
+/// truncated last line and times that go back by up to 5 minutes are tolerated and reported.
 package enum TraceFormat: String, Hashable, Sendable, CaseIterable {
     case monitor, twitter, csv, gridsim, keys
 

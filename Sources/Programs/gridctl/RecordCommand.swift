@@ -11,6 +11,10 @@ import GridTraces
 #endif
 
 /// Records the requests of a cluster's clients in one file, for `gridsim plan`.
+///
+/// The file is CSV with every request for a sample of the keys, and only a count of the other reads. A key appears as its length,
+/// its slot and a prefix of its salted SHA-256 hash; the random salt is not stored. The file stays usable however the recording
+/// ends, but the command fails if a node has stopped answering.
 struct RecordCommand {
     static let options = [
         CommandOption("--duration", "DURATION", "How long to record, up to 168h (default: 60s)."),

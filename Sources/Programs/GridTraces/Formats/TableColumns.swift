@@ -19,6 +19,9 @@ package struct ColumnNames: Sendable {
 }
 
 /// Which column of a table has what.
+///
+/// A heading may end in a unit, as in `time_ms`. The dates of spreadsheets, which count days since 1900, are read as days only
+/// under a heading such as `time_days`; without a unit they count as seconds.
 struct TableColumns {
     enum Role: CaseIterable {
         case key, time, operation, valueSize, timeToLive, keySize, client, slot, skippedReads, repetitions
