@@ -37,8 +37,12 @@ struct GridVaporCache: Vapor.Cache {
     let eventLoop: any EventLoop
 
     func get<T: Decodable>(_ key: String, as type: T.Type) -> EventLoopFuture<T?> {
-        // It captures only the type, which Vapor does not require to be sendable.
-        nonisolated(unsafe) let decode = { (json: Data) in try JSONDecoder().decode(type, from: json) }
+        read(key) { try JSONDecoder().decode(type, from: $0) }
+    }
+
+    private func read<T>(_ key: String, decode: @escaping (Data) throws -> T) -> EventLoopFuture<T?> {
+        // The closure captures only a type, which Vapor does not require to be sendable.
+        nonisolated(unsafe) let decode = decode
         let json = eventLoop.makeFutureWithTask { try await cache.get(key, as: Data.self) }
         return json.flatMapThrowing { try $0.map(decode) }
     }
