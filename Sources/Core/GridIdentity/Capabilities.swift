@@ -11,7 +11,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let unsupportedReply = Capabilities(rawValue: 1)
     /// Entries with an extension area.
     package static let extendedEntries = Capabilities(rawValue: 2)
-    /// Orders for the primary of a slot, the inquiries that precede them, and delivery barriers.
+    /// Requests that are forwarded to the primary of a slot, replica queries, and delivery barriers.
     package static let ordering = Capabilities(rawValue: 4)
     /// Flushes as fences.
     package static let flushFences = Capabilities(rawValue: 8)
@@ -38,12 +38,14 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let itemMarks = Capabilities(rawValue: 4_096)
     /// The selection of keyspace notifications as a setting that members share.
     package static let sharedKeyEvents = Capabilities(rawValue: 8_192)
-    /// Orders that bring a script; a member without an interpreter declines them.
+    /// Forwarded requests and request batches with a script; a member without an interpreter declines them.
     package static let scripts = Capabilities(rawValue: 16_384)
 
     /// Answers about a handoff also while the member misses others.
     package static let handoffReports = Capabilities(rawValue: 32_768)
-    /// Leases for near copies: numbered news, renewals and recalls; in a request batch, reads that ask for news and updates with a label.
+    /// Leases for near copies: numbered invalidations, renewals and recalls.
+    ///
+    /// In a request batch it also covers reads that ask for invalidations, and updates with a label.
     package static let copyLeases = Capabilities(rawValue: 65_536)
     /// Compressed messages, requests for an owner that is not the primary, and passing changes on within a zone.
     package static let zones = Capabilities(rawValue: 131_072)

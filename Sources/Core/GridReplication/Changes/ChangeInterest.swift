@@ -24,7 +24,7 @@ package struct ChangeInterest: Hashable, Sendable {
     /// The bit of its length among the `lengths` of ``forEach(matching:lengths:_:)``.
     package var lengthBit: UInt64 { 1 << (rawValue & 63) }
 
-    /// One of 64 bits, by which members tell interests apart without naming them.
+    /// The interest's bit in a 64-bit mask, with which members select interests without listing them.
     package var bit: UInt64 { 1 << (rawValue >> 58) }
 
     /// Calls `body` with every interest in `key` that has one of `lengths`.

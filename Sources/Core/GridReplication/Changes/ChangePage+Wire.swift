@@ -4,6 +4,10 @@ package import GridVersioning
 package import GridWire
 
 extension WireWriter {
+    /// Writes a question as it follows the timestamp in a message of kind 74.
+    ///
+    /// It has a byte of flags (1: a position follows; 2: the sender wants a nudge); the position, as a version; the mask in 64
+    /// bits; a count; and for each registration its interest in 64 bits and a byte that is 1 if values are wanted.
     package mutating func write(_ question: ChangeQuestion) {
         write(UInt8((question.after == nil ? 0 : 1) | (question.listens ? 2 : 0)))
         if let after = question.after { write(after) }
@@ -15,7 +19,11 @@ extension WireWriter {
         }
     }
 
-    /// Writes the page of one owner.
+    /// Writes the page of one owner, for a message of kind 75.
+    ///
+    /// It has the position reached, as a version; the mask and the timestamp of what was dropped, in 64 bits each; a count and,
+    /// for each registration, since when it is logged (64 bits; all ones if it is not); and a count of records. A record is its
+    /// position, its kind in one byte, its key as bytes, its version, and 0, or 1 and an entry without its key.
     package mutating func write(_ page: ChangePage) {
         write(page.end)
         write(page.droppedMask)

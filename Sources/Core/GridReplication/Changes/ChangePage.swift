@@ -6,7 +6,7 @@ package enum ChangeKind: UInt8, Hashable, Sendable {
     case deleted = 1
     case expired = 2
     case invalidated = 3
-    /// Not of one key: changes of any key may be missing before this one.
+    /// A marker without a key: changes of any key may be missing before this position.
     case gap = 4
 }
 
@@ -40,7 +40,7 @@ package struct ChangeRecord: Hashable, Sendable {
 
 /// A question to every owner for the changes after a position.
 package struct ChangeQuestion: Hashable, Sendable {
-    /// An interest that the owners are to log changes for, from now on or further on.
+    /// An interest that the owners are to log changes for, whether it is new or renewed.
     package struct Registration: Hashable, Sendable {
         package let interest: ChangeInterest
         package let wantsValues: Bool
@@ -54,7 +54,7 @@ package struct ChangeQuestion: Hashable, Sendable {
     /// How many watchers one member may have, and so how many registrations a question.
     package static let maximumWatcherCount = 16_384
 
-    /// `nil` asks for no changes.
+    /// The position after which changes are wanted; `nil` asks for no changes.
     package var after: Version?
     /// The bits of the interests whose changes are wanted.
     package var mask: UInt64

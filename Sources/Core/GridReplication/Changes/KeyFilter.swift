@@ -2,7 +2,7 @@ import GridDeterminism
 import GridIdentity
 package import GridWire
 
-/// A Bloom filter of keys, in 2 MiB; with a million keys it mistakes about 2 % of the others for them.
+/// A Bloom filter of keys, in 2 MiB; with a million keys it has about 2 % false positives.
 ///
 /// Snapshots store it, so the place of a key is part of their format.
 package struct KeyFilter: Hashable, Sendable {

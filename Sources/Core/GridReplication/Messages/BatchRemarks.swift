@@ -12,11 +12,15 @@ package struct SlotStamp: Hashable, Sendable {
     }
 }
 
-/// What the receiver of a batch is told behind its entries; mostly nothing, and then it takes no bytes.
+/// The fields that follow the entries and slots of a batch; they are left out if all are empty.
+///
+/// They are ``slotByteCount`` as a variable integer; the ``gaps`` as a set of slots; optionally a byte whose lowest bit is
+/// ``allowsDelay``; and optionally the ``vetoes``, as a set of slots and then a stamp of 64 bits for each slot. A reader skips
+/// the optional remarks that it does not know.
 package struct BatchRemarks: Hashable, Sendable {
     /// How many bytes are entries of whole slots, for which the receiver sets the pace.
     package var slotByteCount = 0
-    /// Slots in which a change may not get from the sender to every owner, because it had no room for it.
+    /// The slots with a change that the sender could not queue or has evicted, so that an owner may lack it.
     package var gaps = SlotSet()
     /// Whether the acknowledgement may wait for other traffic, because the sender expects to go on and nobody waits for it.
     package var allowsDelay = false

@@ -2,13 +2,15 @@ package import GridIdentity
 package import GridWire
 
 /// How an owner answers a read that wants proof that no write up to some stamp is missing.
+///
+/// On the wire it is the byte 1 and a ``ReplicaAnswer``, or 0, a count, and the nodes that prevent the proof.
 package enum BoundedAnswer: Hashable, Sendable {
-    /// Every such write is here, and this is what the key has come to.
+    /// The owner has every such write, and this is what it holds of the key.
     case complete(ReplicaAnswer)
-    /// It cannot be proven, because of these members.
+    /// The owner has no proof, because these members have not confirmed their writes.
     case incomplete([NodeID])
 
-    /// The same for a member that knows no labels.
+    /// The answer as it is sent to a member without the capability for labels.
     package var withoutLabel: BoundedAnswer {
         if case .complete(let answer) = self { .complete(answer.withoutLabel) } else { self }
     }

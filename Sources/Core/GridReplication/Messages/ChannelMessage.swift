@@ -1,13 +1,15 @@
 private import GridCollections
 package import GridWire
 
-/// A message to whoever listens to a channel at the moment; it is not kept.
+/// A message to the current subscribers of a channel; it is not stored.
+///
+/// On the wire it is the channel and the content, each as bytes, and optionally the ``identity`` in 64 bits.
 package struct ChannelMessage: Hashable, Sendable {
     package var channel: [UInt8]
     package var content: [UInt8]
-    /// The same for all members that tell of one event, so that a node passes only the first of them on; `nil` for any other message.
+    /// Identifies an `expired` event, which several members report, so that a node delivers it once; `nil` for any other message.
     package var identity: UInt64?
-    /// Shard channels have names of their own, and no pattern matches them; the kind of the frame tells it.
+    /// Whether the channel is a shard channel, which no pattern matches; on the wire, the kind of the frame says so.
     package var isSharded: Bool
 
     package init(channel: [UInt8], content: [UInt8], identity: UInt64? = nil, isSharded: Bool = false) {

@@ -4,23 +4,34 @@ package import GridWire
 
 /// The kinds of frames on the data lane.
 package enum DataKind {
-    /// A batch of entries: ``ReplicationBatch`` in the direction of an owner.
+    /// A batch of entries for an owner.
+    ///
+    /// It has the fingerprint of the sender's placement in 64 bits; a count and the recent marks of its partition history, in 32
+    /// bits each; a count and the entries; the set of slots whose handoff is complete with this batch; and optional
+    /// ``BatchRemarks``.
     package static let replicate: UInt8 = 32
-    /// The answer to a batch: ``ReplicationReceipt``.
+    /// The answer to a batch: a ``ReplicationReceipt`` in one byte, and the owner mark.
+    ///
+    /// The owner mark is the byte 1 if the sender considers itself an owner of everything that it was sent or asked, and
+    /// otherwise 0; a missing mark counts as 1. A pause may follow: a count of milliseconds, up to 5,000, after which the sender
+    /// wants further slots. With receipt 5, a list of ``RefusedDelta`` may follow the pause.
     package static let replicated: UInt8 = 33
-    /// A read of one key.
+    /// A read of one key; <doc:WireFormat> has its layout.
     package static let read: UInt8 = 34
-    /// The answer to a read: ``ReplicaAnswer``.
+    /// The answer to a read: a ``ReplicaAnswer``, and the owner mark as in ``replicated``.
     package static let readAnswer: UInt8 = 35
     /// An update that the receiver shall decide: ``EntryUpdate``.
     package static let update: UInt8 = 36
     /// The answer to an update: ``UpdateAnswer``.
     package static let updateAnswer: UInt8 = 37
-    /// Whether the copies of two owners are the same: the root of a ``SharedDigest``.
+    /// Asks whether the copies of two owners are the same.
+    ///
+    /// It has the cutoff time in seconds (32 bits) and the root of a ``SharedDigest`` (64). Values that expire before the cutoff
+    /// are not compared.
     package static let check: UInt8 = 38
     /// The answer to a check: ``DigestAnswer``.
     package static let checkAnswer: UInt8 = 39
-    /// What differs in some slots: a ``SlotQuestion`` for each.
+    /// Asks what differs in some slots: a cutoff time, and a ``SlotQuestion`` for each slot.
     package static let compare: UInt8 = 40
     /// The answer to these questions: a ``SlotAnswer`` for each.
     package static let compareAnswer: UInt8 = 41
@@ -28,9 +39,9 @@ package enum DataKind {
     ///
     /// They come as batches, not as an answer.
     package static let request: UInt8 = 42
-    /// Keys that have changed, of which the receiver keeps copies: a ``InvalidationMessage``.
+    /// Keys that have changed, of which the receiver keeps copies: an ``InvalidationMessage``.
     package static let keyInvalidations: UInt8 = 43
-    /// Up to when the sender has everything that the receiver accepted for it.
+    /// Asks up to which stamp the receiver has delivered its writes to the sender.
     package static let watermark: UInt8 = 44
     /// The answer to that: a ``Watermark``.
     package static let watermarkAnswer: UInt8 = 45
@@ -38,29 +49,33 @@ package enum DataKind {
     package static let boundedRead: UInt8 = 46
     /// The answer to such a read: ``BoundedAnswer``.
     package static let boundedAnswer: UInt8 = 47
-    /// What the receiver holds of all keys: ``MemberQuestion``.
+    /// One member's part of a cluster query: a ``MemberQuestion``.
     package static let clusterQuery: UInt8 = 48
     /// The answer to that: ``MemberAnswer``.
     package static let clusterQueryAnswer: UInt8 = 49
-    /// A ``ChannelMessage`` for those who listen at the receiver; nobody answers.
+    /// A ``ChannelMessage`` for the receiver's subscribers; it has no answer.
     package static let publish: UInt8 = 50
     /// A batch that is to be passed on to an owner whom its sender does not reach.
     ///
-    /// It begins with source and target, and goes on as ``replicate``. The owner's answer comes back as ``replicated``.
+    /// It begins with the identities of the source and the owner, and continues as ``replicate``. The member in between passes it
+    /// on unchanged, and passes the owner's answer back as ``replicated``.
     package static let replicateIndirectly: UInt8 = 51
-    /// Steps that the receiver shall decide together: ``SlotTransaction``; answered like an update.
+    /// Steps that the receiver shall decide together: a write concern in one byte and a ``SlotTransaction``; answered like an
+    /// update.
     package static let transaction: UInt8 = 52
-    /// The ``TraceContext`` of the request that comes next and has the same number; nobody answers.
+    /// The ``TraceContext`` of the request that comes next and has the same number; it has no answer.
+    ///
+    /// It precedes each request for an entry that the sender makes on behalf of a traced client request.
     package static let trace: UInt8 = 53
     /// The answer to a request that its receiver does not understand: the kind of that request.
     package static let unsupported: UInt8 = 55
-    /// What the receiver holds of a key, and whom it takes for the primary.
+    /// Asks what the receiver holds of a key, and which member it considers the primary.
     package static let replicaQuery: UInt8 = 56
-    /// The answer to an inquiry.
+    /// The answer to a replica query.
     package static let replicaQueryResponse: UInt8 = 57
-    /// A change or a read that the primary of its slot shall put into order.
+    /// A change or a read that is forwarded to the primary of its slot.
     package static let forwardedRequest: UInt8 = 58
-    /// The answer to an order.
+    /// The answer to a forwarded request.
     package static let forwardedAnswer: UInt8 = 59
     /// One of the two steps of a flush.
     package static let flush: UInt8 = 60
@@ -78,7 +93,8 @@ package enum DataKind {
     package static let requestBatch: UInt8 = 66
     /// The answers to those, in their order.
     package static let requestBatchReply: UInt8 = 67
-    /// A batch like ``replicate``, with a list of keys and their ``ValueDelta`` before its entries; answered by ``replicated``.
+    /// A batch like ``replicate``, with a count of keys, each as bytes with its ``ValueDelta``, before the count of its entries;
+    /// answered by ``replicated``.
     package static let replicateWithDeltas: UInt8 = 68
     /// Tags that are invalidated, and the stamp of their fence.
     package static let invalidation: UInt8 = 70
@@ -94,7 +110,7 @@ package enum DataKind {
     package static let changesAnswer: UInt8 = 75
     /// The sender has changes for the receiver's next question; it has no content, and nobody answers.
     package static let nudge: UInt8 = 76
-    /// Until when the sender wants to serve its near copies of the receiver's keys; the next ``news`` repeats it.
+    /// Until when the sender wants to serve its near copies of the receiver's keys; the next ``keyInvalidations`` repeats it.
     package static let renewal: UInt8 = 78
     /// The hashes of keys whose near copies the receiver is to drop.
     package static let recall: UInt8 = 80
@@ -102,19 +118,19 @@ package enum DataKind {
     package static let recallAnswer: UInt8 = 81
     /// Another message, compressed for its way to another zone.
     package static let compressed: UInt8 = 82
-    /// The sender is receiving slots from another member, so a second handoff of them can wait; nobody answers.
+    /// The sender is receiving slots from another member, so a second handoff of them can wait; it has no content and no answer.
     package static let postponement: UInt8 = 84
-    /// A message to a shard channel; nobody answers.
+    /// A ``ChannelMessage`` for a shard channel; it has no answer.
     package static let publishToShard: UInt8 = 86
     /// Asks for an answer once the receiver's peers have acknowledged its changes and invalidations so far; it has no content.
     package static let drain: UInt8 = 92
     /// The answer to that: the fingerprint of the receiver's placement, or 0 if that has changed meanwhile.
     package static let drainAnswer: UInt8 = 93
-    /// Asks for some keys whether the receiver holds an entry of them.
+    /// Asks which of some keys the receiver holds an entry of.
     package static let sharedPoll: UInt8 = 94
     /// The answer to that: a byte for each key, which is 0 if it holds none.
     package static let sharedPollAnswer: UInt8 = 95
-    /// The answer to a ``read`` that may be postponed, and is: the length of the value.
+    /// The answer that a ``read`` is postponed: the length of the value.
     package static let readPostponed: UInt8 = 97
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
@@ -131,7 +147,7 @@ package enum DataKind {
 
 /// What every message of the data lane begins with.
 package struct DataHeader: Hashable, Sendable {
-    /// Chosen by the side that asks, repeated in the answer.
+    /// The request number, which the asking side chooses and the answer repeats.
     package let request: UInt64
     /// The sender's hybrid clock when it sent the message.
     package let clock: HybridTimestamp
@@ -156,24 +172,24 @@ extension WireReader {
 }
 
 extension WireWriter {
-    /// Ends the answer to a batch or a read: whether its sender takes itself for an owner of what was sent or asked.
+    /// Writes whether this node considers itself an owner of everything in the batch or read that it answers.
     package mutating func write(ownerMark isOwner: Bool) { write(UInt8(isOwner ? 1 : 0)) }
 
-    /// Follows that in the answer to a batch: after how long its sender wants further slots, unless that is at once.
+    /// Writes how long the sender of a batch is to wait before it sends further slots; nothing if it need not wait.
     package mutating func write(pause: Duration) {
         if pause > .zero { writeCount(min(Int(pause.wholeMilliseconds) + 1, maximumPauseInMilliseconds)) }
     }
 }
 
 extension WireReader {
-    /// Whether the sender of an answer takes itself for an owner; members that do not say so count as owners.
+    /// Whether the sender of an answer considers itself an owner; members that do not say so count as owners.
     @_lifetime(self: copy self)
     package mutating func readOwnerMark() throws(WireError) -> Bool {
         guard remainingByteCount > 0 else { return true }
         return try readUInt8() != 0
     }
 
-    /// After how long the owner that answers a batch wants further slots.
+    /// Reads how long the owner that answers a batch wants this node to wait before it sends further slots.
     @_lifetime(self: copy self)
     package mutating func readPause() throws(WireError) -> Duration {
         guard remainingByteCount > 0 else { return .zero }
@@ -182,7 +198,7 @@ extension WireReader {
     }
 }
 
-/// Half of the time after which a new owner that gets nothing takes its hand-over for ended.
+/// Half of the time without traffic after which a new owner considers its handoff finished.
 private let maximumPauseInMilliseconds = 5_000
 
 /// How an owner answered a batch of entries.
@@ -195,14 +211,16 @@ package enum ReplicationReceipt: UInt8, Hashable, Sendable, CaseIterable {
     case clockTooFarAhead = 2
     /// The member that was to pass the batch on cannot do so.
     case unreachable = 3
-    /// No entries that old are taken from a sender of another lineage; the same batch may be welcome later.
+    /// The receiver refused entries whose deletion it may have forgotten; it may accept the same batch later.
+    ///
+    /// Either the entries are old and the partition histories share no recent mark, or the batch was too long in transit.
     case tooOld = 4
     /// A delta does not apply to what the owner holds: it needs the whole value.
     case lacksBase = 5
     /// At least one value was dropped, because the owner may have evicted a newer one; the others were merged.
     case evicted = 6
 
-    /// Whether the owner may take the same a little later: clocks may agree again, and trust comes back.
+    /// Whether the refusal is temporary, so that the sender should send the entries again.
     package var isForNow: Bool { self == .clockTooFarAhead || self == .tooOld || self == .lacksBase }
 }
 
@@ -210,7 +228,7 @@ package enum ReplicationReceipt: UInt8, Hashable, Sendable, CaseIterable {
 package enum ReplicaAnswer: Hashable, Sendable {
     /// It holds a version, which may be a tombstone or expired.
     case held(StoredForm)
-    /// It holds nothing. When it is settled, it would have known of an entry.
+    /// The replica holds nothing, which proves that the key is absent only if its slot is synced.
     case nothing(isSynced: Bool)
 
     /// What it holds, if anything.
@@ -221,7 +239,7 @@ package enum ReplicaAnswer: Hashable, Sendable {
         }
     }
 
-    /// The same for a member that knows no labels.
+    /// The answer as it is sent to a member without the capability for labels.
     package var withoutLabel: ReplicaAnswer { form.map { .held($0.withoutLabel) } ?? self }
 }
 

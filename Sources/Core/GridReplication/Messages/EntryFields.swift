@@ -11,10 +11,18 @@ package import GridWire
 ///     │ variable  │     │ 8         │ 4      │ 1     │ 8        │ variable      │ variable   │       │
 ///     └───────────┴─────┴───────────┴────────┴───────┴──────────┴───────────────┴────────────┴───────┘
 ///
-/// The fields in brackets are there when the flags say so. With the flag `extended` a counted extension area precedes the value: a
-/// list of fields, each a number and counted bytes. A reader ignores an even field that it does not know; with an odd one it
-/// cannot serve the entry, and skips it. Field 1 has the ``CollectionKind`` of a collection as one byte, and field 3, which is empty, says that the bytes begin with
-/// an ``EntryLabel``; the full count is then that of the value behind it. Field 2, also empty, marks a possible lock.
+/// The flags are 1 tombstone, 2 expires, 4 compressed with LZ4, and 8 extended. Flag 2 adds the expiry in milliseconds, and flag
+/// 4 the full count, which is the uncompressed length. With flag 8 an extension area, as counted bytes, precedes the byte count.
+/// It is a list of fields, each a number as a variable integer and counted bytes:
+///
+/// - Field 1 has the ``CollectionKind`` of a collection in one byte. A tombstone with it holds the removals of an emptied
+///   collection.
+/// - Field 2, which is empty, marks a small value that was written on a condition, so that eviction treats it as a lock.
+/// - Field 3, which is empty, says that the bytes begin with an ``EntryLabel``. The full count is then the length of the value
+///   behind the label, which is compressed if it is stored shorter.
+///
+/// A reader ignores an even field that it does not know. An unknown odd field makes it skip the entry and drop older values of
+/// the key. A member without the capability for labels is sent a tombstone just below the version of a labelled entry.
 private enum EntryFlags {
     static let tombstone: UInt8 = 1
     static let expires: UInt8 = 2
@@ -98,7 +106,7 @@ extension WireReader {
             encoding = .lz4(uncompressedByteCount: byteCount)
         }
         if flags & EntryFlags.extended != 0, try !readExtensionArea(amending: &encoding, &isClaimed) {
-            // What is held under the key is outdated all the same.
+            // This node cannot serve the entry, but must still drop older values of the key.
             return .tombstone(version: version.predecessor)
         }
         let metadata = EntryMetadata(

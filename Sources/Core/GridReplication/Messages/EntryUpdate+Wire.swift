@@ -3,6 +3,16 @@ private import GridDeterminism
 private import GridStore
 package import GridWire
 
+/// The encoding of an update, in this order; each tag is one byte.
+///
+///     key         as bytes
+///     condition   0 always; 1 if present; 2 if absent; 3 and a version; 4 and an `ExpiryCondition` in one byte;
+///                 5 and a signed bound in 64 bits, which the current integer, 0 without an entry, must not exceed
+///     flags       1 reports the previous entry; 2 the value begins with a label; 4 the same for a loader
+///     expiry      0 never; 1 keep; 2 at, or 3 keep or begin at, and then milliseconds in 64 bits
+///     action      0 keep; 1 delete; 2 store; 3 add, and a signed number in 64 bits; 4 append; 5 overwrite, and an offset;
+///                 6 add a decimal number, and that as text; 7 edit bit fields; 40 operate on a collection; 41 only read one
+///     operand     as bytes, for the actions 2, 4, 5, 7 (a `BitEdit`), 40 and 41 (a `CollectionOperation`)
 extension UpdateRule {
     fileprivate var actionTag: UInt8 {
         switch action {

@@ -2,14 +2,14 @@ package import GridDeterminism
 package import GridVersioning
 package import GridWire
 
-/// That a key has changed, for a member that keeps a copy of it without owning it.
+/// Tells a member that a key has changed of which it keeps a near copy.
 package struct KeyInvalidation: Hashable, Sendable {
     /// The stable hash of the key.
     package let keyHash: UInt64
-    /// What the key has come to.
+    /// The new version of the key; a fresh stamp if the key was evicted or is no longer tracked.
     package let version: Version
 
-    /// How many pieces of news one message may bring.
+    /// How many invalidations one message may carry.
     package static let maximumCount = 1_024
 
     package init(keyHash: UInt64, version: Version) {
@@ -18,19 +18,20 @@ package struct KeyInvalidation: Hashable, Sendable {
     }
 }
 
-/// A message of the kind `news`.
+/// A message of the kind `keyInvalidations`.
 ///
 ///     ┌───────┬─────────────────────────┬────────┬────────┬───────────┐
 ///     │ count │ for each: hash, version │ stream │ number │ lease end │
 ///     └───────┴─────────────────────────┴────────┴────────┴───────────┘
 ///
+/// A hash has 64 bits, a version 96, the stream 32, and the number and the lease end 64 each; a lease end of 0 means none.
 /// Members without ``GridIdentity/Capabilities/copyLeases`` neither write nor read the last three fields.
 package struct InvalidationMessage: Hashable, Sendable {
     /// Where a message stands among those from one member to another.
     package struct Position: Hashable, Sendable {
         /// The number of the sender's outbox.
         package let stream: UInt32
-        /// One more than that of the message before, unless news is missing in between.
+        /// One more than that of the message before, unless invalidations were dropped in between.
         package let number: UInt64
 
         package init(stream: UInt32, number: UInt64) {
@@ -45,7 +46,7 @@ package struct InvalidationMessage: Hashable, Sendable {
 
     package let invalidations: [KeyInvalidation]
     package let position: Position?
-    /// What the receiver has asked for in a renewal; all news from before that renewal is in this message or earlier ones.
+    /// The lease end that the receiver asked for; this message and earlier ones have all invalidations from before that renewal.
     package let leaseEnd: Instant?
     /// Whether the sender is to ask for an acknowledgement after it; this is not a part of the message.
     package var needsAcknowledgement = false

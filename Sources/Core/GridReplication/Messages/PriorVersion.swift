@@ -3,7 +3,7 @@ package import GridVersioning
 
 /// The version that a large string or a collection had before a change: the other owners are sent only what has changed since.
 package struct PriorVersion: Hashable, Sendable {
-    /// From this length on the bytes of a change reach a zone once; its other owners are only offered the version.
+    /// A change of at least this many bytes is sent to one owner per zone, and the zone's other owners get only its version.
     package static var minimumReferencedByteCount: Int { 32 }
 
     package let version: Version

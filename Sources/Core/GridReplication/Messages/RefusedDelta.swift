@@ -22,7 +22,10 @@ package struct RefusedDelta: Hashable, Sendable {
 }
 
 extension WireWriter {
-    /// Ends the answer to a batch, behind the pause.
+    /// Writes the list that ends the answer to a batch, after the pause.
+    ///
+    /// It has a count; then each key as bytes, followed by the byte 0, or by 1 and the version that the receiver holds. The
+    /// sender of the batch sends only these keys again. Without the list it sends all entries again, whole.
     package mutating func write(_ missing: [RefusedDelta]) {
         writeCount(missing.count)
         for base in missing {
@@ -34,7 +37,7 @@ extension WireWriter {
 }
 
 extension WireReader {
-    /// None when the receiver of the batch does not name them.
+    /// Reads the keys whose deltas were refused; the list is empty if the receiver of the batch does not name them.
     @_lifetime(self: copy self)
     package mutating func readRefusedDeltas() throws(WireError) -> [RefusedDelta] {
         guard remainingByteCount > 0 else { return [] }

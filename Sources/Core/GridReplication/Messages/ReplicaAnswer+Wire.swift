@@ -1,6 +1,7 @@
 package import GridWire
 
 extension WireWriter {
+    /// Writes the byte 0 for nothing, 1 for nothing in a synced slot, or 2 and an entry without its key.
     package mutating func write(_ answer: ReplicaAnswer) {
         switch answer {
         case .nothing(let isSynced):

@@ -5,6 +5,10 @@ package import GridWire
 
 extension WireWriter {
     /// Writes a transaction; a member of wire 1.0, which `isLegacy`, is told only that a watched key must be absent.
+    ///
+    /// It has a count of requirements and those, then a count of steps and those. A requirement is a key as bytes, followed by 0
+    /// if the key must not exist, by 1 and the version that it must have, or, in a forwarded request, by 2 and the timestamp of
+    /// an absence that must have lasted. A step is 0 and a key to read, or 1 and an update.
     package mutating func write(_ transaction: SlotTransaction, isLegacy: Bool = false) {
         writeCount(transaction.requirements.count)
         for requirement in transaction.requirements {
@@ -32,7 +36,7 @@ extension WireWriter {
         }
     }
 
-    /// Writes what precedes a transaction that has a part in locking.
+    /// Writes what precedes a transaction that uses locks: the act in 8 bits, the holder in 64, a count, and the keys as bytes.
     package mutating func write(_ locking: SlotTransaction.Locking) {
         write(locking.act.rawValue)
         write(locking.holder)

@@ -1,7 +1,9 @@
 private import GridCollections
 package import GridWire
 
-/// Which request of which trace a client says it acts for.
+/// The trace and the parent span that a client has attached to its request.
+///
+/// On the wire it is the trace ID in 128 bits and the span ID in 64.
 ///
 /// Source: W3C Recommendation "Trace Context", level 1, section 3.2.
 package struct TraceContext: Hashable, Sendable {
@@ -17,12 +19,12 @@ package struct TraceContext: Hashable, Sendable {
         self.parent = parent
     }
 
-    /// Understands the value of the header field `traceparent`; `nil` when it is none, and then it does not count.
+    /// Parses the value of the header field `traceparent`; returns `nil` for an invalid one.
     package init?(_ text: String) {
         let parts = text.split(separator: "-", omittingEmptySubsequences: false)
         guard parts.count >= 4, parts[0] != "ff",
             Self.number(parts[0], digitCount: 2) != nil, Self.number(parts[3], digitCount: 2) != nil,
-            // Later versions may say more behind that; the first one does not.
+            // Later versions may append fields; version 00 has none.
             parts.count == 4 || parts[0] != "00",
             let upper = Self.number(parts[1].prefix(16), digitCount: 16),
             let lower = Self.number(parts[1].dropFirst(16), digitCount: 16),

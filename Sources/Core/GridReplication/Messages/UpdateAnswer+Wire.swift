@@ -4,16 +4,36 @@ private import GridStore
 package import GridVersioning
 package import GridWire
 
-/// How each ``UpdateAnswer`` is marked.
+/// The first byte of an ``UpdateAnswer``, which continues as follows.
+///
+///     0, 4, 6   nothing
+///     1         the previous entry, and the outcome of the edit
+///     2         the new version, and then as 1
+///     3         an `OperationFailure`
+///     5         a count, and an answer for each step
+///     7         an entry: its version, its expiry in milliseconds (64 bits; `WallTime.maximum` for never), its value as bytes
+///     8         as 7, and then its label as bytes
+///     40        the `CollectionKind` in one byte, and then as 7
+///
+/// The previous entry is the byte 0 for none, 1 and an entry as with tag 7, or 2 and an entry as with tag 8. The outcome of the
+/// edit has its own first byte:
+///
+///     0 none; 2 not an integer; 3 overflow; 6 not a decimal number; 7 decimal overflow
+///     1    a signed number in 64 bits
+///     4    the length that would be too long, in 64 bits
+///     5    a decimal number as text
+///     8    a count; for each bit field operation 1 and its result in 64 bits, or 0 if it failed
+///     40   a byte: the status of a `CollectionResult` times 4, plus 2 if there were elements, plus 1 if there are;
+///          a number as a variable integer; the items, as bytes
 private enum AnswerTag {
     static let notOwner: UInt8 = 0
     static let skipped: UInt8 = 1
     static let applied: UInt8 = 2
     static let failed: UInt8 = 3
-    /// Of a transaction.
+    /// This tag and the next one answer a transaction.
     static let declined: UInt8 = 4
     static let decided: UInt8 = 5
-    /// Of a step of a transaction that reads.
+    /// This tag and the following ones answer a step of a transaction that reads.
     static let missing: UInt8 = 6
     static let found: UInt8 = 7
     static let foundWithLabel: UInt8 = 8

@@ -2,11 +2,14 @@ private import GridCollections
 package import GridStore
 package import GridWire
 
-/// In place of an offset, it says that the bytes are a list of pieces.
+/// The offset 4,294,967,295 says that the bytes of a delta are a list of pieces, each an offset and counted bytes.
 private let scatteredOffset = Int(UInt32.max)
 
 extension WireWriter {
-    /// Writes the base, an offset, and the new metadata with the bytes as a stored form.
+    /// Writes the version that the delta applies to, an offset, and an entry without its key.
+    ///
+    /// The entry has the new metadata, and its value replaces the bytes from the offset on. A delta without bytes whose base is
+    /// its own version only names a change, which the receiver gets from the gateway of its zone.
     package mutating func write(_ delta: ValueDelta) {
         var piece = delta.pieces.first ?? ValuePiece([], at: 0)
         if delta.pieces.count > 1 {

@@ -1,20 +1,21 @@
 package import GridVersioning
 package import GridWire
 
-/// What one member says to an owner about everything that it accepted for it.
+/// A member's promise to an owner that the writes it accepted up to some stamp have reached that owner.
 ///
-/// It speaks of the slots that the owner has in the placement that is named, and of nothing else.
+/// The promise covers only the slots that the owner has in the named placement. On the wire, the four fields have 64 bits each,
+/// in the order of their declaration.
 package struct Watermark: Hashable, Sendable {
     /// The fingerprint of the member's placement; zero while it is about to place the slots anew.
     package var placement: UInt64
-    /// When the member placed the slots so: what it sent before may have gone to others.
+    /// When the member adopted that placement; earlier writes may have gone to other owners.
     package var placedAt: HybridTimestamp
     /// Every write that the member accepted up to this stamp has reached the owner.
     package var delivered: HybridTimestamp
     /// Everything that the member held at this stamp has been compared with the owner's copy, and has reached it.
     package var compared: HybridTimestamp
 
-    /// Says nothing.
+    /// The watermark that promises nothing.
     package static let none = Watermark(placement: 0, placedAt: .zero, delivered: .zero, compared: .zero)
 
     package init(

@@ -6,12 +6,12 @@ package import GridWire
 
 /// What a batch holds.
 package struct BatchContent: Hashable, Sendable {
-    /// What an entry of a slot counts as beside its bytes, so that a batch of small ones is merged in about a millisecond, too.
+    /// The bytes that each entry of a slot adds to a batch's cost, so that a batch of small entries also merges in about 1 ms.
     static let entryOverheadByteCount = 192
 
     /// How many entries of slots it has.
     package fileprivate(set) var slotEntryCount = 0
-    /// How many keys were taken that had waited one by one.
+    /// How many individually queued keys it has.
     package fileprivate(set) var keyCount = 0
     /// How many of them went as deltas, whose counted list then comes first.
     package fileprivate(set) var deltaCount = 0
@@ -29,9 +29,9 @@ package struct BatchContent: Hashable, Sendable {
 ///     │ variable count │ entries… │ slots │
 ///     └────────────────┴──────────┴───────┘
 ///
-/// The slots at the end are those that the sender, itself settled in them, has now sent completely.
+/// The slots at the end are those that are synced at the sender, and that it has now sent completely.
 struct BatchComposer {
-    /// What the batch holds, to be remembered until it is confirmed.
+    /// Whether nothing has been added to the batch yet.
     private(set) var isEmpty = true
     private(set) var content = BatchContent()
     /// The slot that did not fit as a whole.
@@ -43,7 +43,10 @@ struct BatchComposer {
     /// The stamp of the newest change that was evicted before it could be sent.
     private(set) var evictedChange = HybridTimestamp.zero
 
-    /// Bytes that are only referred to count, too: their batch is confirmed only when they have come another way.
+    /// The position at which the batch is full.
+    ///
+    /// The bytes of a change that is sent by reference count too, because the owner confirms the batch only when they have
+    /// arrived through the gateway of its zone.
     private var byteLimit: Int
     private let slotByteLimit: Int
     private let allowsDeltas: Bool
@@ -78,7 +81,7 @@ struct BatchComposer {
         self.slotByteLimit = slotByteLimit
     }
 
-    /// The slots of which an entry may have been evicted since the comparison that was to replace one of the owner.
+    /// The slots in which this node may have evicted an entry after the comparison, so that the owner keeps an older version.
     private(set) var shortSlots = SlotSet()
 
     /// Whether it holds only changed keys, and has room for more.
@@ -97,7 +100,7 @@ struct BatchComposer {
             fingerprints[index] = store.fingerprint(
                 of: keys.span.extracting(changes[index].key), in: changes[index].change.slot)
         }
-        // Another core may have written them.
+        // Another core may have written the entries, so they are probably not in this core's cache.
         fingerprints.prefetch(first: changes.count, in: store)
         for index in changes.indices {
             guard !isFull else { return index }
@@ -127,7 +130,8 @@ struct BatchComposer {
         content.remarks.gaps.insert(change.slot)
         guard let version = change.version, !store.isFlushed(version, ofKey: key) else { return }
         evictedChange = max(evictedChange, version.timestamp)
-        // The change is gone from here, and the owner must not go on serving what it replaced.
+        // This node has evicted the change. A tombstone just below its version removes the owner's older value, but loses to the
+        // change itself, which a third owner may have received.
         entries.writeEntry(key: key, metadata: .tombstone(version: version.predecessor), stored: Span())
         entryCount += 1
     }
@@ -283,7 +287,7 @@ extension WireReader {
     /// How many entries one batch may announce.
     package static var maximumBatchCount: Int { 1 << 20 }
 
-    /// From which entry on a batch holds those of whole slots; only the remarks behind it tell.
+    /// The index of the first entry that comes from a slot comparison, which only the remarks at the end of the batch reveal.
     ///
     /// - Complexity: O(entries).
     package static func firstSlotEntry(inBatch bytes: Span<UInt8>) -> Int {
@@ -301,7 +305,7 @@ extension WireReader {
             let remarks = try reader.readBatchRemarks(batchByteCount: bytes.count)
             return starts.count { $0 < end - remarks.slotByteCount }
         } catch {
-            // Whoever reads the batch reports it.
+            // The receiver reports a malformed batch when it reads the entries.
             return .max
         }
     }
@@ -314,7 +318,7 @@ extension WireReader {
         try readBatch(prefetchingIn: nil) { key, _, metadata, stored in body(key, metadata, stored) }
     }
 
-    /// The same for entries that go into `store`, which fetches the ones that they replace sixteen at a time.
+    /// Reads a batch whose entries go into `store`, and prefetches the entries that they replace, 16 at a time.
     @_lifetime(self: copy self)
     package mutating func readBatch(
         prefetchingIn store: ShardedStore?,

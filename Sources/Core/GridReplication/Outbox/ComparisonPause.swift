@@ -5,7 +5,8 @@ package import GridIdentity
 ///
 /// The digests of a large slot differ in nearly every check, by evictions or by writes in flight. Comparisons for other reasons do not wait.
 package struct ComparisonPause: Sendable {
-    /// Half of a round of turns, so that a slot with evictions is still compared once in every round.
+    /// Half of the 60 checks in which every slot with evictions has a turn, so that a paused slot is still compared in each
+    /// round.
     private static let maximumCheckCount = 30
     /// How many listed keys make the pause one check longer.
     private static let keysPerCheck = 50_000
@@ -13,17 +14,19 @@ package struct ComparisonPause: Sendable {
     let slot: KeySlot
     /// When the comparison began.
     let comparedAt: WallTime
-    /// How many more checks pass the slot over.
+    /// How many more checks skip the slot.
     var checkCount: Int
     let endsOnSuspicion: Bool
 
-    /// After a comparison of `keyCount` keys that found nothing to repair.
+    /// Makes the pause after a comparison of `keyCount` keys that found nothing to repair; a suspicion ends it.
     package init(of slot: KeySlot, keyCount: Int, comparedAt: WallTime) {
         (self.slot, self.comparedAt, endsOnSuspicion) = (slot, comparedAt, true)
         checkCount = min(1 + keyCount / Self.keysPerCheck, Self.maximumCheckCount)
     }
 
-    /// After both owners have sent each other the whole slot, which makes them suspect it again.
+    /// Makes the pause after both owners have sent each other the whole slot.
+    ///
+    /// A suspicion does not end it, because the resending itself makes them suspect the slot.
     package init(afterResending slot: KeySlot, at wall: WallTime) {
         (self.slot, comparedAt, checkCount, endsOnSuspicion) = (slot, wall, Self.maximumCheckCount, false)
     }

@@ -3,16 +3,17 @@ import GridVersioning
 
 /// Up to which stamp an owner has everything that one outbox had for it.
 ///
-/// Nothing is noted for a change. When somebody asks, the clock is read and the outbox marked; once everything in front of the
-/// mark has been delivered, the stamp counts. So it comes true under steady load, too.
+/// A change records nothing here. When a caller asks, the record notes the clock and the end of the outbox. Once everything
+/// before that mark has been delivered, the noted stamp counts as delivered. So the stamp advances even if the outbox is never
+/// empty.
 struct DeliveryRecord: Sendable {
     private struct Passage: Sendable {
         let stamp: HybridTimestamp
-        /// Writes that were under way then may still come into the outbox.
+        /// The ``DirectWrites/moment`` at that stamp; the direct writes in progress then may still enter the outbox.
         let writes: UInt64
         /// The ``DeliveryRecord/latestCheck`` at that time.
         let check: WallTime
-        /// What they and all others are in front of; `nil` before they have ended.
+        /// The end of the outbox once those direct writes have ended; `nil` until then.
         var mark: UInt64?
     }
 
@@ -27,11 +28,11 @@ struct DeliveryRecord: Sendable {
     /// The latest such time whose repairs have been delivered, with everything else that waited then.
     private(set) var checked = WallTime(milliseconds: 0)
 
-    /// Looks how far the owner is, at `now`: everything that was put in before `frontier` has been delivered.
+    /// Advances the record to `now`, given that everything that was put in before `frontier` has been delivered.
     mutating func advance(
         to now: HybridTimestamp, _ writes: DirectWrites, mark: UInt64, frontier: UInt64?
     ) {
-        // What was begun long ago ends now, and says little: then another one begins.
+        // The pending passage may be old, and so yield an outdated stamp. If it completes, a second one begins at once.
         for _ in 0..<2 {
             var current = passage ?? Passage(stamp: now, writes: writes.moment, check: latestCheck)
             if current.mark == nil, writes.haveEnded(since: current.writes) { current.mark = mark }

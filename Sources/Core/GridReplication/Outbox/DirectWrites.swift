@@ -1,12 +1,12 @@
 private import GridCollections
 
-/// The writes that this node is sending to owners by itself, or has yet to put into their outboxes.
+/// The writes that this node is sending to owners directly, or has yet to put into their outboxes.
 ///
-/// What comes of them is known soon: an owner confirms, or the write goes into its outbox. So it is enough to tell whether
-/// all that were under way at some moment have ended, which takes two counters however many there are.
+/// Each ends soon: an owner confirms it, or it goes into that owner's outbox. So it is enough to tell whether all writes that
+/// were in progress at some moment have ended, which takes two counters however many writes there are.
 package final class DirectWrites: Sendable {
     private struct State {
-        /// Grows when nothing is left of the period before the last one.
+        /// The number of the current period; it advances only when all writes of the previous period have ended.
         var period: UInt64 = 0
         /// How many writes of the present period and of the one before are under way.
         var counts = [0, 0]

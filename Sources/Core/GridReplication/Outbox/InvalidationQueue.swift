@@ -1,6 +1,6 @@
 import GridDeterminism
 
-/// The news for one member that keeps copies of this node's keys, cut into numbered messages.
+/// The invalidations for one member that keeps near copies of this node's keys, cut into numbered messages.
 ///
 /// Nothing is sent twice. The member sees a loss as a gap in the numbers, and then drops all its copies.
 struct InvalidationQueue: Sendable {
@@ -9,15 +9,15 @@ struct InvalidationQueue: Sendable {
     /// When the member has stopped serving copies at the latest, by this node's clock.
     private(set) var localLeaseEnd = Instant.zero
 
-    /// What the member has asked for, by its own clock.
+    /// The end of the lease that the member has asked for, by its own clock.
     private var leaseEnd = Instant.zero
     private var waiting: [KeyInvalidation] = []
-    /// That of the last message.
+    /// The number of the last message.
     private var number: UInt64 = 0
     private var isMessageDue = false
-    /// The number of the message that carries the latest news, or shows the latest gap.
+    /// The number of the message that carries the latest invalidation, or shows the latest gap.
     private(set) var endNumber: UInt64 = 0
-    /// The numbers of the latest messages for which an acknowledgement was asked, and has come.
+    /// The numbers of the latest message whose acknowledgement was requested, and of the latest one that was acknowledged.
     private var (requested, acknowledged): (UInt64, UInt64) = (0, 0)
     private var wantsAcknowledgement = false
 
@@ -32,7 +32,7 @@ struct InvalidationQueue: Sendable {
         endNumber = number + 1
     }
 
-    /// Makes a gap, because some changes will not be told.
+    /// Skips a message number, so that the member notices that invalidations were dropped.
     mutating func interrupt() {
         number += 1
         endNumber = number + 1

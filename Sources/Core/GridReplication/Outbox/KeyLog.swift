@@ -3,14 +3,14 @@ import GridIdentity
 import GridStore
 import GridVersioning
 
-/// What an outbox remembers of a changed key whose entry the store holds: the join of all that was added.
+/// What an outbox remembers of a changed key whose entry is in the store; further changes of the key are merged into it.
 struct KeyChange: Sendable {
     let slot: KeySlot
     /// The latest version that was stored for it, if that is known.
     var version: Version?
     /// A version that the owner was sent before, if it needs only the difference.
     var delta: PriorVersion?
-    /// Whether the owner only gets all of it again, so that its age says nothing about how far the owner lags behind.
+    /// Whether the entry is only being sent again or passed on, so that its age does not count as replication lag.
     var isRepetition = false
     /// Its place in the order of everything that was ever put into the outbox.
     var number: UInt64 = 0
@@ -44,16 +44,16 @@ struct KeyLog: Sendable {
 
     private struct Record: Sendable {
         var change: KeyChange
-        /// Among all bytes that the log has ever had.
+        /// The range of the key's bytes, counted from the first byte that the log has ever held.
         let key: Range<Int>
         let hash: UInt32
         /// The position of the record before it in its chain.
         var earlier = -1
     }
 
-    /// Room for more served a burst, and is given back when few keys are left.
+    /// Capacity beyond this many records was needed for a burst, and is freed when few keys are left.
     private static var maximumKeptCount: Int { 1_024 }
-    /// A power of two, whatever the size of a ``Group``.
+    /// The least number of hash chains, which must be a power of two.
     private static var minimumChainCount: Int { 16 }
 
     /// The position of the first key that waits.
@@ -135,7 +135,7 @@ struct KeyLog: Sendable {
         assert(cursor >= removedCount, "\(count) keys are given back that were released")
     }
 
-    /// Nobody asks for the keys before `position` any more.
+    /// Lets the log drop the keys before `position`, which are no longer needed.
     mutating func release(before position: Int) {
         assert(position <= cursor, "keys up to \(position) are released that wait from \(cursor) on")
         let count = position - removedCount

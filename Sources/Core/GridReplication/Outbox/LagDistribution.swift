@@ -2,7 +2,7 @@ import GridDeterminism
 
 /// How long changes took to reach an owner, counted by powers of two of a millisecond.
 package struct LagDistribution: Hashable, Sendable {
-    /// Everything from about nine minutes on is one class.
+    /// The number of buckets; the last one takes all lags from about nine minutes on.
     private static let classCount = 21
 
     /// Changes that took less than 1 ms, less than 2 ms, less than 4 ms, and so on; empty before the first one.
@@ -33,7 +33,7 @@ package struct LagDistribution: Hashable, Sendable {
         }
     }
 
-    /// The time within which so many of a hundred changes arrived, rounded up to the end of its class; zero without any.
+    /// A percentile of the lags, rounded up to the end of its bucket; zero if there are none.
     package func percentile(_ percentage: Int) -> Duration {
         let rank = max(1, (count * UInt64(percentage) + 99) / 100)
         var seen: UInt64 = 0

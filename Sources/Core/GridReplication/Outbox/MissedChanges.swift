@@ -1,13 +1,13 @@
 package import GridIdentity
 package import GridVersioning
 
-/// The slots in which an owner may have missed changes whose keys nobody remembers, and since when.
+/// The slots in which an owner may have missed changes whose keys this node no longer knows, and since when.
 ///
-/// If this node has evicted such a change, nothing is left that could replace the owner's older value. So this node *vetoes* the keys that
-/// it lacks, up to its eviction stamp; see <doc:StaleCopies>.
+/// If this node has evicted such a change, nothing is left that could replace the owner's older value. So this node *vetoes* the
+/// keys that it lacks, up to its eviction stamp; see <doc:Replication>.
 package struct MissedChanges: Sendable {
     package private(set) var slots = SlotSet()
-    /// One stamp for all slots: an earlier one only vetoes more.
+    /// The stamp after which changes may have been missed; all slots share the earliest one, which can only widen a veto.
     package private(set) var since = HybridTimestamp.zero
 
     /// The stamp up to which values of the slot are vetoed; zero if every change that was evicted has reached the owner.

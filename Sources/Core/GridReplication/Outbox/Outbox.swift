@@ -5,15 +5,14 @@ package import GridStore
 package import GridVersioning
 package import GridWire
 
-/// What one owner has yet to be told: the keys that changed, and the slots of which it may lack more.
+/// The queue of what this node has to send to one owner: changed keys, and slots to compare.
 ///
-/// An entry is remembered by its key and fetched when it is sent, so overwrites coalesce and memory stays small.
-/// Only a node that does not own the key itself carries the entry here. While the owner cannot be reached the outbox
-/// is the hint: when more keys wait than ``Limits`` allow, their slots are marked instead, and nothing is forgotten.
-/// A marked slot is compared with the owner's copy, and then what the owner lacks is sent. Batches in flight stay
-/// remembered until the owner confirms them.
+/// The outbox holds only the key, and the entry is read from the store when it is sent, so overwrites coalesce and memory stays
+/// small. Only a node that does not own the key *carries* the entry itself here. While the owner is unreachable, the keys stay
+/// queued, as in hinted handoff. When more keys wait than ``Limits`` allow, their slots are marked instead, and later compared
+/// with the owner's copy. The outbox remembers each batch until the owner confirms it.
 ///
-/// Any thread may add; the one data plane that the outbox is assigned to takes out.
+/// Any thread may add to it. Only the *flusher*, the data plane that the outbox is assigned to, takes from it.
 package final class Outbox: Sendable {
     /// How much an outbox holds.
     package struct Limits: Hashable, Sendable {
@@ -39,14 +38,14 @@ package final class Outbox: Sendable {
         case full
     }
 
-    /// The member that is written to.
+    /// The member that the outbox sends to.
     package let peer: NodeID
     /// Where it is reached.
     package let address: NodeAddress
-    /// Unique within the node: decides which data plane flushes.
+    /// A number that is unique within the node, and selects the data plane that flushes the outbox.
     package let number: UInt32
     package let limits: Limits
-    /// Up to when the member owned slots before this node placed them without it; zero for a member that is new.
+    /// When this node saw the member die or leave, if it has returned since; zero for a member that is new.
     package let lostAt: HybridTimestamp
     private let state: Locked<OutboxState>
 
@@ -62,7 +61,8 @@ package final class Outbox: Sendable {
         state = Locked(OutboxState(limits: limits))
     }
 
-    /// Remembers that the entry of `key`, which this node holds, has changed, or in a repetition that the owner may lack it.
+    /// Remembers that the entry of `key`, which this node holds, has changed, or, if `isRepetition`, only that the owner may lack
+    /// it.
     ///
     /// If the entry of `version` is evicted before it is sent, the owner is told to drop what is older. With a `delta` only the
     /// changes since then are sent; a retry sends the whole entry.
@@ -87,7 +87,7 @@ package final class Outbox: Sendable {
     /// Whether a carried entry of so many bytes would be taken.
     package func canCarry(byteCount: Int) -> Bool { state.withLock { $0.canCarry(byteCount: byteCount) } }
 
-    /// Takes an entry that this node has carried for an owner that is none any more, whatever waits here.
+    /// Takes over a carried entry from the outbox of a former owner, regardless of the limits.
     package func enqueue(_ key: [UInt8], in slot: KeySlot, carryingOn form: StoredForm) -> Admission {
         state.withLock { $0.carry(key, in: slot, form) }
     }
@@ -109,7 +109,7 @@ package final class Outbox: Sendable {
         state.withLock { $0.enqueue(selection, of: slot, in: range) }
     }
 
-    // MARK: News for a member that keeps copies
+    // MARK: Invalidations of near copies
 
     /// Remembers that a key has changed of which the member keeps a copy, although it is no owner.
     package func enqueue(_ invalidation: KeyInvalidation) -> Admission {
@@ -119,7 +119,7 @@ package final class Outbox: Sendable {
     /// Makes the member drop all its copies of this node's keys.
     package func interruptInvalidations() -> Admission { updateInvalidations { $0.interrupt() } }
 
-    /// The member wants to serve its copies until `end` of its own clock, and may once it has all news up to now.
+    /// Renews the member's lease for near copies until `end` on its clock, effective once it has all invalidations so far.
     package func renewCopyLease(until end: Instant, localEnd: Instant) -> Admission {
         updateInvalidations { $0.renew(until: end, localEnd: localEnd) }
     }
@@ -127,7 +127,7 @@ package final class Outbox: Sendable {
     /// When the member has stopped serving copies at the latest, by this node's clock.
     package var copyLeaseEnd: Instant { state.withLock { $0.invalidations.localLeaseEnd } }
 
-    /// Removes and returns the news that waits; every flush begins with this.
+    /// Removes and returns the waiting invalidations; every flush begins with this.
     package func takeInvalidations() -> [InvalidationMessage] {
         state.withLock { state in
             state.isExpedited = false
@@ -135,7 +135,7 @@ package final class Outbox: Sendable {
         }
     }
 
-    /// The member has applied the news up to the message with this number; `nil` when it has not said so.
+    /// The member has applied the invalidations up to the message with this number; `nil` when it has not said so.
     package func acknowledgeInvalidations(upTo number: UInt64?) {
         state.withLock { $0.invalidations.acknowledge(upTo: number) }
     }
@@ -149,7 +149,7 @@ package final class Outbox: Sendable {
 
     // MARK: Draining
 
-    /// The position behind the changed keys and the news that were put in so far.
+    /// The position behind the changed keys and the invalidations that were put in so far.
     package var endPosition: OutboxPosition { state.withLock { $0.endPosition } }
 
     /// Whether the member has acknowledged everything before `position`, overflowed changes included.
@@ -169,7 +169,7 @@ package final class Outbox: Sendable {
         state.withLock { $0.slots.isCheckDue || $0.slots.count > 0 }
     }
 
-    /// It is time to ask the owner whether its copy differs from this node's.
+    /// Schedules a check, which asks the owner whether its copy differs from this node's.
     package func requestCheck() -> Admission {
         state.withLock { state in
             state.slots.requestCheck()
@@ -177,14 +177,14 @@ package final class Outbox: Sendable {
         }
     }
 
-    /// Returns whether the owner is to be asked now; it is then up to the caller.
+    /// Returns whether a check is due; the caller then has to send it.
     package func takeCheck() -> Bool {
         state.withLock { $0.slots.takeCheck() }
     }
 
-    /// The owner has answered a check: the slots that differ are to be repaired, and some of those from which entries were `evicted`.
+    /// Queues for repair the `differing` slots of a check, and some of the differing slots with evictions.
     ///
-    /// - Returns: which of the latter.
+    /// - Returns: those of the `evicted` slots that were queued.
     package func finishCheck(differing: SlotSet, evicted: [KeySlot], at wall: WallTime) -> SlotSet {
         state.withLock { state in
             // Overflowed slots that have been repaired are forgotten before they wait for another reason.
@@ -196,7 +196,7 @@ package final class Outbox: Sendable {
         }
     }
 
-    /// Has the next checks pass a slot over.
+    /// Makes the next checks skip a slot.
     package func pauseComparisons(_ pause: ComparisonPause) { state.withLock { $0.slots.pause(pause) } }
 
     /// How many entries that comparisons have named wait to be sent.
@@ -218,7 +218,7 @@ package final class Outbox: Sendable {
         state.withLock { $0.beginComparison(at: now) }
     }
 
-    /// A comparison for a handoff has begun; it does not sync the owner in the slots that are `unsynced` here.
+    /// Notes that a handoff comparison has begun; the owner will not be told that it is synced in the `unsynced` slots.
     package func noteHandoff(unsynced: SlotSet) { state.withLock { $0.noteHandoff(unsynced: unsynced) } }
 
     /// The slots that wait for a ``RepairReason/laterHandoff`` are not compared before `end`.
@@ -238,13 +238,15 @@ package final class Outbox: Sendable {
         state.withLock { $0.missed.insert(slots, since: stamp) }
     }
 
-    /// The member holds no outdated value of these slots, or does not own them; slots that wait for it again stay ``missed``.
+    /// Removes slots from ``missed``, because the member holds no outdated value of them or does not own them.
+    ///
+    /// Unless `evenIfWaiting`, a slot stays if it is queued for another handoff or repair.
     package func forgetMissed(_ slots: SlotSet, evenIfWaiting: Bool = false) {
         guard !slots.isEmpty else { return }
         state.withLock { $0.missed.remove(evenIfWaiting ? slots : slots.subtracting($0.slots.undelivered)) }
     }
 
-    /// It is known what the owner lacks of a slot: it will be sent.
+    /// Ends the comparison of a slot, and queues the entries that the owner lacks.
     ///
     /// With a `range` only that page is finished, and the comparison of the slot goes on.
     package func finishComparison(
@@ -258,7 +260,7 @@ package final class Outbox: Sendable {
         state.withLock { $0.finishComparison(with: delivery) }
     }
 
-    /// There is nothing in these slots; a new owner will be told that it has all of them.
+    /// Ends the comparison of slots that are empty here; in a handoff, the owner will be told that it has all of them.
     package func finishComparison(ofEmpty slots: SlotSet, isHandoff: Bool) {
         guard !slots.isEmpty else { return }
         state.withLock { $0.finishComparison(ofEmpty: slots, isHandoff: isHandoff) }
@@ -273,10 +275,11 @@ package final class Outbox: Sendable {
 
     /// Writes the next entries into `writer` as one batch and remembers them as in flight under `batch`.
     ///
-    /// What the owner lacks of slots follows all changed keys, up to `slotByteLimit`; with zero it waits.
-    /// With `allowsDelay` a batch of a few changed keys lets its acknowledgement wait, unless somebody has asked about deliveries lately.
-    /// Of changes in `referencedSlots` only key and version are written, because another owner passes the bytes on.
-    /// `settled` returns those slots of a set in which this node is settled: the owner then is too, once it has all of them.
+    /// Entries from slot comparisons follow all changed keys, up to `slotByteLimit`; with a limit of zero they wait. With
+    /// `allowsDelay`, a batch of a few changed keys lets the owner delay its acknowledgement, unless a caller has recently asked
+    /// what was delivered. Of changes in `referencedSlots` only key and version are written, because another owner passes the
+    /// bytes on. `synced` returns those slots of a set that are synced at this node; the owner is synced in them too once it has
+    /// all their entries.
     ///
     /// - Returns: what is in the batch, or `nil` when there was nothing to send; nothing is written then.
     package func writeBatch(
@@ -315,7 +318,7 @@ package final class Outbox: Sendable {
         state.withLock { state in
             state.spareGroup = group
             content.remarks.allowsDelay = state.takeDelay() && allowsDelay && composer.hasFewChanges
-            // The delay is no lag.
+            // A delayed acknowledgement must not count as replication lag.
             state.composed(
                 batch, oldestChange: content.remarks.allowsDelay ? nil : composer.oldestChange,
                 rest: composer.scan)
@@ -333,7 +336,8 @@ package final class Outbox: Sendable {
 
     /// The owner has refused entries of a batch that is yet to be confirmed; it does not say which.
     ///
-    /// All changes of the batch count as lost, and those of its slots are remembered that this node gives up. `now` is the latest stamp.
+    /// All changes of the batch count as lost. Those of its slots that this node is giving up are remembered as refused. `now` is
+    /// the latest stamp.
     package func noteRefusal(of batch: UInt64, at now: HybridTimestamp, where isGivenUp: (KeySlot) -> Bool) {
         state.withLock { $0.noteRefusal(of: batch, at: now, where: isGivenUp) }
     }
@@ -380,7 +384,7 @@ package final class Outbox: Sendable {
         state.withLock { $0.frontier.map { mark <= $0 } ?? false }
     }
 
-    /// The same for changed keys alone, whatever is compared or handed over meanwhile.
+    /// Whether the owner has confirmed the changed keys before `mark`, regardless of comparisons and handoffs.
     package func hasDeliveredKeys(before mark: UInt64) -> Bool {
         state.withLock { $0.keyFrontier.map { mark <= $0 } ?? false }
     }
@@ -396,7 +400,7 @@ package final class Outbox: Sendable {
         return (record.delivered, record.compared)
     }
 
-    /// Has these slots compared with the owner's copy, all that both own, unless it was begun after `stamp` already.
+    /// Queues `slots`, which are all that both own, for a comparison, unless such a comparison was queued after `stamp` already.
     ///
     /// `now` is the latest stamp.
     package func enqueue(
@@ -410,7 +414,7 @@ package final class Outbox: Sendable {
         }
     }
 
-    /// Whether a change of this key waits, or was sent and is not confirmed; the caller is then taken to wait for it.
+    /// Whether a change of this key waits, or was sent and is not confirmed; if so, the next acknowledgements are not delayed.
     package func isSending(_ key: [UInt8]) -> Bool {
         state.withLock { state in
             guard state.isSending(key) else { return false }
@@ -427,7 +431,9 @@ package final class Outbox: Sendable {
         state.withLock { $0.unconfirmedChanges }
     }
 
-    /// The version of the latest change of a key that the owner has not confirmed; a write that was only accepted here does not count.
+    /// The version of the latest change of a key that the owner has not confirmed.
+    ///
+    /// A carried entry counts only if it is a repetition, and not if this node has merely accepted the write.
     package func latestChange(of key: [UInt8]) -> Version? { state.withLock { $0.latestChange(of: key) } }
 
     /// A batch may not have arrived: its entries wait again.
@@ -440,9 +446,9 @@ package final class Outbox: Sendable {
     /// How many keys, and how many whole slots, the owner needs and has not confirmed.
     package var missing: (keyCount: Int, slotCount: Int) { state.withLock { $0.missing } }
 
-    /// The flusher looked at the outbox and waits for news; returns whether something waits all the same.
+    /// Lets the flusher sleep until something is added; returns `true` if work is still waiting, so that it must not sleep.
     ///
-    /// While it `isComparing` slots, further ones do not count.
+    /// While the flusher `isComparing` slots, further slots and checks do not count as waiting work.
     package func rest(isComparing: Bool) -> Bool {
         state.withLock { $0.rest(isComparing: isComparing) }
     }
@@ -476,20 +482,20 @@ package final class Outbox: Sendable {
     /// About how much memory the keys and entries take that wait.
     package var byteCount: Int { state.withLock { $0.byteCount } }
 
-    /// How much the owner is behind although it takes batches: 0 until half of a limit is reached, and 100 at the limit.
+    /// The back-pressure on writers: 0 until half of a limit is reached, and 100 at the limit.
     ///
-    /// It is 0 for an owner that has confirmed nothing since `bound`: to wait for that one would help nobody.
+    /// It is 0 for an owner that has confirmed nothing since `bound`: slowing writers down would not help that owner.
     package func pressure(confirmingSince bound: WallTime) -> Int {
         state.withLock { $0.confirmedAt < bound ? 0 : max(0, min(100, $0.filledPercentage) * 2 - 100) }
     }
 
-    /// Whether slots wait to be handed over, or entries of slots to be sent.
+    /// Whether slots wait to be handed off, or entries of slots to be sent.
     package var isHandingOff: Bool { state.withLock { $0.isHandingOff } }
 
-    /// Grows whenever a handoff to the owner gets on.
+    /// Grows whenever a handoff to the owner makes progress.
     package var handoffProgress: UInt64 { state.withLock { $0.handoffProgress } }
 
-    /// Whether nothing waits but what the owner lacks of slots.
+    /// Whether entries from slot comparisons wait, and no changed keys.
     package var holdsOnlySlots: Bool {
         state.withLock { $0.holdsOnlySlots }
     }
@@ -497,7 +503,7 @@ package final class Outbox: Sendable {
     /// Whether only changed keys wait, and so few that they may wait for more.
     package var holdsFewKeys: Bool { state.withLock { $0.holdsFewKeys } }
 
-    /// Whether enough entries wait that they should be sent at once, or somebody waits for them.
+    /// Whether enough entries wait that they should be sent at once, or a caller waits for their delivery.
     package var isOverThreshold: Bool {
         state.withLock { $0.isExpedited || $0.waitingCount >= limits.batchThreshold }
     }

@@ -8,9 +8,9 @@ enum OutboxItem: Hashable, Sendable {
     case carried(key: [UInt8], KeySlot, StoredForm, isRepetition: Bool)
     /// What the owner lacks of a slot, of which earlier batches have taken `sentCount` entries.
     case slot(SlotDelivery, from: ScanCursor, sentCount: Int)
-    /// The news that the owner lacks nothing of these slots, which were handed over to it.
+    /// The notice that the handoff of these slots is complete.
     case complete(SlotSet)
-    /// The news that there are gaps in these slots.
+    /// The notice that an owner may lack changes in these slots.
     case gaps(SlotSet)
 }
 

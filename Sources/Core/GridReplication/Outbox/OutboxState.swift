@@ -8,7 +8,7 @@ import GridVersioning
 struct OutboxState: Sendable {
     /// The newest entry of a key that the store does not hold.
     private struct Carried: Sendable {
-        /// What remembering it takes beside its key and value, roughly.
+        /// The approximate memory that a carried entry needs beside its key and value.
         static let overhead = 64
 
         let slot: KeySlot
@@ -39,7 +39,7 @@ struct OutboxState: Sendable {
 
     private let limits: Outbox.Limits
     private var log = KeyLog()
-    /// Kept for its memory while no batch is composed.
+    /// A buffer that is reused for each batch.
     var spareGroup = KeyLog.Group()
     private var carriedEntries = OrderedKeyMap<Carried>()
     private var carriedByteCount = 0
@@ -51,7 +51,7 @@ struct OutboxState: Sendable {
     var missed = MissedChanges()
     /// What comparisons found that the owner lacks, or what it asked for.
     private var deliveries = Deliveries()
-    /// The slots that were handed over, and of which the owner lacks nothing; it does not know yet.
+    /// The slots whose handoff has nothing left to send; the owner has yet to be told so.
     private var complete = SlotSet()
     /// The slots of a handoff that this node had not synced when it compared them: what has arrived since might not be sent.
     private(set) var comparedUnsynced = SlotSet()
@@ -59,17 +59,17 @@ struct OutboxState: Sendable {
     var refused = SlotSet()
     /// The stamp of the newest change that the owner has refused, or will not get from here.
     var lostChange = HybridTimestamp.zero
-    /// The slots with changes that found no room, and some that have been repaired since.
+    /// The slots with changes that overflowed; it may still contain slots that have been repaired since.
     private var overflowed = SlotSet()
     /// When the owner last confirmed a batch.
     private(set) var confirmedAt = WallTime(milliseconds: 0)
-    /// Grows whenever a handoff gets on: the owner turns out to have a slot, or confirms entries of one.
+    /// Grows whenever a handoff makes progress: the owner turns out to have a slot, or confirms entries of one.
     private(set) var handoffProgress: UInt64 = 0
-    /// What has changed of the keys that the member copied.
+    /// The invalidations of the member's near copies.
     var invalidations = InvalidationQueue()
     /// The slot that was sent in part.
     private var scan: OutboxItem? { didSet { isScanning = scan != nil } }
-    /// Every write asks, and to compare the item would copy it.
+    /// Whether there is a ``scan``; it is stored because every write asks, and comparing the item with `nil` would copy it.
     private var isScanning = false
     private var flights: [Flight] = []
     private var isFlusherAwake = false
@@ -77,7 +77,7 @@ struct OutboxState: Sendable {
     private(set) var mark: UInt64 = 0
     /// How many of the next batches have to be acknowledged at once.
     private var promptBatchCount = 0
-    /// What was put in earlier may have come back under any number below this one.
+    /// Items that were queued again have new numbers below this one, so no mark counts as delivered until all of those are.
     private var renumberedBelow: UInt64 = 0
     var lag = LagDistribution()
     var record = DeliveryRecord()
@@ -105,7 +105,7 @@ struct OutboxState: Sendable {
         log.byteCount + carriedByteCount + carriedEntries.count * (MemoryLayout<Carried>.stride + 100)
     }
 
-    /// How much is used of the limit that is nearest.
+    /// The percentage in use of the limit that is closest to being reached.
     var filledPercentage: Int {
         max(
             keyCount * 100 / max(1, limits.keyCount), log.keyByteCount * 100 / max(1, limits.keyByteCount),
@@ -198,7 +198,8 @@ struct OutboxState: Sendable {
 
     private func isInFlight(_ position: Int) -> Bool { flights.contains { $0.keys.contains(position) } }
 
-    /// Everything that was put in before this mark has been delivered; `nil` while nobody can say how much.
+    /// Everything that was put in before this mark has been delivered; `nil` while slots are being compared or sent, or retries
+    /// are pending.
     var frontier: UInt64? {
         guard slots.count == 0, deliveries.count == 0, scan == nil, complete.isEmpty,
             !flights.contains(where: \.hasSlots)
@@ -206,7 +207,7 @@ struct OutboxState: Sendable {
         return keyFrontier
     }
 
-    /// The same for changed keys alone.
+    /// The ``frontier`` of the changed keys alone, regardless of slots.
     var keyFrontier: UInt64? {
         let least = flights.reduce(min(log.firstNumber ?? .max, firstCarriedNumber)) {
             min($0, $1.firstNumber)
@@ -251,7 +252,7 @@ struct OutboxState: Sendable {
         return wake()
     }
 
-    /// Takes an entry that the store does not hold; no limit applies if it `wasAdmitted`, here or for an owner that is none any more.
+    /// Takes an entry that the store does not hold; no limit applies if this or another outbox has admitted it before.
     @discardableResult
     mutating func carry(
         _ key: [UInt8], in slot: KeySlot, _ form: StoredForm, isRepetition: Bool = false,
@@ -276,7 +277,7 @@ struct OutboxState: Sendable {
     mutating func enqueue(_ added: SlotSet, for reason: RepairReason) -> Outbox.Admission {
         guard !added.isEmpty else { return .queued }
         slots.insert(added, for: reason)
-        // The next check comes by itself.
+        // A suspicion waits for the next periodic check, so the flusher need not wake.
         return reason == .suspicion ? .queued : wake()
     }
 
@@ -307,7 +308,7 @@ struct OutboxState: Sendable {
         if PlantedDefect.silentOverflow.isPlanted { return wake() }
         missed.insert(slot)
         overflowed.insert(slot)
-        // By then the entry may have been evicted here.
+        // This node may evict the entry before the repair, so the owner is also told of a gap.
         slots.insert(slot, for: .gap)
         slots.insert(slot, for: .repair)
         return wake()
@@ -357,7 +358,7 @@ struct OutboxState: Sendable {
         if isHandoff { complete.formUnion(slots) }
     }
 
-    /// What the owner has, as far as is known at `now`.
+    /// Updates and returns the record of what the owner has received, as of `now`.
     mutating func record(at now: HybridTimestamp, _ writes: DirectWrites) -> DeliveryRecord {
         noteWaiter()
         record.advance(to: now, writes, mark: mark, frontier: frontier)
@@ -375,7 +376,7 @@ struct OutboxState: Sendable {
         flights[index].keys = flights[index].keys.lowerBound..<log.cursor
     }
 
-    /// The batch has no room for so many of the keys that were taken last.
+    /// Puts the last `keyCount` keys back, because the batch has no room for them.
     mutating func giveBack(keyCount: Int) {
         log.giveBack(keyCount)
         flights[flights.count - 1].keys.removeLast(keyCount)
@@ -383,7 +384,7 @@ struct OutboxState: Sendable {
 
     /// Returns what else is to be sent next and remembers it as in flight in `batch`.
     ///
-    /// Both at once: whoever asks for what is carried finds an entry here until the owner has confirmed it.
+    /// Both happen in one step, so that a lookup finds a carried entry here until the owner has confirmed it.
     mutating func takeNext(into batch: UInt64, includingSlots: Bool) -> OutboxItem? {
         let number = firstCarriedNumber
         guard let item = takeNext(includingSlots: includingSlots) else { return nil }
@@ -392,7 +393,7 @@ struct OutboxState: Sendable {
         return item
     }
 
-    /// Where the batch that is being composed is among the flights.
+    /// The index in ``flights`` of the batch that is being composed; it is added if necessary.
     private mutating func flight(of batch: UInt64, firstNumber: UInt64, at position: Int) -> Int {
         if flights.last?.batch != batch {
             flights.append(Flight(batch: batch, keys: position..<position, firstNumber: firstNumber))
@@ -400,7 +401,7 @@ struct OutboxState: Sendable {
         return flights.count - 1
     }
 
-    /// Removes and returns what is to be sent next: entries before slots, because they are news.
+    /// Removes and returns what is to be sent next: entries before slots, because they are recent writes.
     private mutating func takeNext(includingSlots: Bool) -> OutboxItem? {
         if let (key, entry) = carriedEntries.popFirst() {
             carriedByteCount -= key.count + entry.form.bytes.count + Carried.overhead
@@ -485,7 +486,7 @@ struct OutboxState: Sendable {
 
     // MARK: In flight
 
-    /// Somebody waits for an acknowledgement, and is likely to do so again soon.
+    /// Disables delayed acknowledgements for the next batches, because a caller waits for one and is likely to do so again.
     mutating func noteWaiter() { promptBatchCount = 16 }
 
     /// Whether the acknowledgement of the next batch may be delayed.
@@ -494,9 +495,9 @@ struct OutboxState: Sendable {
         return promptBatchCount == 0
     }
 
-    /// A batch is written; if it had room for a part of a slot only, the next one goes on at `rest`.
+    /// Notes that a batch is complete; if it had room for only a part of a slot, the next batch continues at `rest`.
     mutating func composed(_ batch: UInt64, oldestChange: HybridTimestamp?, rest: OutboxItem?) {
-        // What waited may have gone to other owners meanwhile, this batch included.
+        // A placement change may have moved the carried entries to other outboxes meanwhile, and removed this flight.
         guard let last = flights.indices.last, flights[last].batch == batch else { return }
         flights[last].oldestChange = oldestChange
         guard let rest else { return }
@@ -551,7 +552,7 @@ struct OutboxState: Sendable {
         }
         for item in flight.items { putBack(item) }
         renumberedBelow = mark
-        // Whoever says that the batch has to be sent again does it.
+        // The caller is the flusher, and sends the entries again without being woken.
         isFlusherAwake = true
     }
 
@@ -576,7 +577,7 @@ struct OutboxState: Sendable {
         case .slot(let delivery, _, _):
             if case .slot(delivery, _, _) = scan { scan = nil }
             if delivery.isHandoff { complete.remove(delivery.slot) }
-            // What the owner has received of it does not differ any more.
+            // The slot is compared again, which leaves out the entries that the owner has received.
             slots.insert(delivery.slot, for: delivery.isHandoff ? .handoff : .repair)
             _ = wake()
         case .gaps(let gaps):

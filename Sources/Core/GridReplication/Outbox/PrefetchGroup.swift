@@ -2,7 +2,7 @@ package import GridStore
 
 /// The fingerprints of as many keys as the store fetches from memory together, before the first is used.
 ///
-/// It is no type of its own, because other modules could not inline the subscript of that (`gridbench sessions`).
+/// It is a type alias, because other modules could not inline the subscript of a wrapper type (`gridbench sessions`).
 package typealias PrefetchGroup = InlineArray<16, KeyFingerprint>
 
 extension PrefetchGroup {

@@ -3,17 +3,22 @@ import GridIdentity
 
 /// Why a slot is to be compared with the copy of another owner; the earlier reason is taken up first.
 package enum RepairReason: Int, CaseIterable, Hashable, Sendable {
-    /// The owner needs all of the slot: it has become one.
+    /// The peer has become an owner, and needs all of the slot.
     case handoff
-    /// The same, but another member hands it over: this one looks for more once it has sent its own share.
+    /// The peer has become an owner, but another member hands the slot off; this node compares it after its own handoffs.
     case laterHandoff
-    /// The owner lacks something, or probably does.
+    /// The owner probably lacks something: a check found a difference, the outbox overflowed, or a batch with the slot was lost.
     case repair
-    /// The owner probably lacks nothing, and that has to be known.
+    /// The owner probably lacks nothing, but this node must be sure.
+    ///
+    /// The primary has failed, a watermark depends on it, or this node is about to drop the slot or has regained it.
     case doubt
-    /// Something may be lost, which matters if the next check finds a difference that evictions could explain.
+    /// A write may be lost in a slot with evictions; the slot is compared if the next check finds that its digests differ.
+    ///
+    /// Nodes suspect a slot after a gap or a repair in it, the slots of a member that has left, and all slots after a member has
+    /// failed or returned.
     case suspicion
-    /// A change does not get from here to all owners: the owner is told, and suspects the slot at the others.
+    /// This node could not send a change to all owners; it tells the peer, which then suspects the slot at the other owners.
     case gap
 }
 
@@ -22,20 +27,20 @@ package enum RepairReason: Int, CaseIterable, Hashable, Sendable {
 /// The digests of a slot from which one of the two has evicted something differ anyway, so what else differs is found by comparing
 /// the versions. Such slots take turns, unless they are suspected; see <doc:Replication>.
 struct RepairQueue: Sendable {
-    /// After how many checks every slot has had its turn: ten minutes as a rule, and deletions are remembered for longer.
+    /// How many checks it takes until every slot with evictions has had its turn: ten minutes by default.
     private static let roundCount = 60
 
     /// Whether it is time to ask the owner whether anything differs at all.
     private(set) var isCheckDue = false
     private var waiting = [SlotSet](repeating: SlotSet(), count: RepairReason.allCases.count)
-    /// Those that were suspected when a check began, and no check has been answered since.
+    /// The slots that were suspected when a check was sent, until a check is answered.
     private var checkedSuspicions = SlotSet()
     /// The slot with evictions whose turn it was last.
     private var lastTurn: UInt16 = 0
     private var current = (slots: SlotSet(), reason: RepairReason.repair)
     /// The slots of the current comparison whose handoff is not wanted any more.
     private(set) var cancelled = SlotSet()
-    /// At most one for each slot.
+    /// The slots that checks skip for now, each at most once.
     private var pauses: [ComparisonPause] = []
 
     private(set) subscript(reason: RepairReason) -> SlotSet {
@@ -43,14 +48,14 @@ struct RepairQueue: Sendable {
         _modify { yield &waiting[reason.rawValue] }
     }
 
-    /// How many wait for no check.
+    /// How many slots wait for a comparison, not counting suspicions and gaps.
     var waitingCount: Int {
         self[.handoff].count + self[.laterHandoff].count + self[.repair].count + self[.doubt].count
     }
 
     var count: Int { waitingCount + current.slots.count }
 
-    /// How many the owner needs, or probably needs.
+    /// How many slots the owner needs, or probably needs.
     var missingCount: Int {
         count - self[.doubt].count - (current.reason == .doubt ? current.slots.count : 0)
     }
@@ -68,7 +73,7 @@ struct RepairQueue: Sendable {
         return current.reason == .handoff ? waiting.union(current.slots) : waiting
     }
 
-    /// The same for a handoff or a repair.
+    /// The slots that wait for a handoff or a repair, or are being compared for any reason.
     var unfinished: SlotSet { undelivered.union(current.slots) }
 
     mutating func insert(_ slot: KeySlot, for reason: RepairReason) { self[reason].insert(slot) }
@@ -99,7 +104,7 @@ struct RepairQueue: Sendable {
         pauses.append(pause)
     }
 
-    /// A check at `wall` found differences; `evicted` ascends.
+    /// Queues the slots in which a check at `wall` found differences; `evicted` is in ascending order.
     ///
     /// - Returns: those of the `evicted` slots that are compared this time, and as of when the `differing` ones will have been compared.
     mutating func finishCheck(differing: SlotSet, evicted: [KeySlot], at wall: WallTime)

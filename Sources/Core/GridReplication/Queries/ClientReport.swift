@@ -3,6 +3,10 @@ package import GridIdentity
 package import GridWire
 
 /// What a member tells another one about its service of Redis clients, whenever that changes.
+///
+/// On the wire it is the sender as a node; the number in 64 bits; a byte of flags (1 starts over, 2 asks for all, 4 is ready, 8
+/// is draining, 16 an address follows); the address; the Sentinel port and the replica port in 16 bits each; a count; and for
+/// each subscriber count its kind in 8 bits, its name as bytes, and the count.
 package struct ClientReport: Hashable, Sendable {
     package struct Status: Hashable, Sendable {
         /// Where clients reach it; `nil` with a Unix socket only.

@@ -1,5 +1,5 @@
 extension ClusterQuery {
-    /// Whether the survey removes entries.
+    /// Whether the query removes entries.
     package var isUpdate: Bool {
         if case .flush = self { true } else if case .invalidate = self { true } else { false }
     }

@@ -8,21 +8,21 @@ package enum ClusterQuery: Hashable, Sendable {
     ///
     /// `limit` bounds how many keys are looked at, not how many match.
     case list(from: KeyCursor? = nil, limit: Int, matching: GlobPattern? = nil)
-    /// How many keys there are in key space 0, about: those that just changed may count more or less than once.
+    /// Approximately how many keys database 0 has; a key that has just changed may be missed or counted twice.
     case count
-    /// Any key; which one depends on this number.
+    /// A random key, which this number selects.
     case draw(UInt64)
     /// A list or a count of the keys in some slots only; without `slots`, in those of which this node is primary.
     indirect case share(ClusterQuery, slots: SlotSet? = nil)
     /// What one member answers; callers ask several side by side.
     case member(NodeID, MemberQuestion)
-    /// How far members have come with the slots that they own.
+    /// The ``SyncStatus`` of every member.
     case syncStatus
     /// What the snapshot service of each member that owns slots answers to these bytes.
     case snapshots([UInt8])
-    /// Forget every entry of a key space, or of all; unlike the others it goes to all members at once.
+    /// Removes every entry of one database, or of all; it goes to all members at once.
     case flush(KeySpace?)
-    /// End every entry with one of these tags; it goes to all members at once.
+    /// Invalidates every entry with one of these tags; it goes to all members at once.
     case invalidate([TagID])
     /// What has changed; it goes to all owners at once.
     case changes(ChangeQuestion)
@@ -65,15 +65,15 @@ package struct ClusterQueryResults: Hashable, Sendable {
     package var keys: [[UInt8]] = []
     /// How many keys there are, if that was asked.
     package var keyCount = 0
-    /// Of the one member that was asked; `nil` when it is silent, gone or too old for the question.
+    /// The answer of the one member that was asked; `nil` when it is silent, gone or too old for the question.
     package var answer: MemberAnswer?
     /// What each member says of its slots.
     package var syncStatuses: [MemberSyncStatus] = []
-    /// Of the members that have answered.
+    /// The replies of the members that have answered a query about snapshots.
     package var snapshotReplies: [SnapshotReply] = []
     /// Where the list goes on; `nil` at its end.
     package var next: KeyCursor?
-    /// Whether the keys have to be gone through one by one.
+    /// Whether the query could not be carried out, so that the caller has to process the keys one by one.
     ///
     /// Nothing is flushed while a member of wire 1.0 takes part, and a share is not counted by a node that does not own it.
     package var isUnsupported = false

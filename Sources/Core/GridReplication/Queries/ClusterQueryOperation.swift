@@ -13,10 +13,10 @@ package struct ClusterQueryOperation: Sendable {
         case failed(silent: [UInt16])
     }
 
-    /// From how many keys of the asked member on a list has one more part.
+    /// The number of this node's keys per part above which a list splits the slots into more parts.
     private static let keyCountOfPart = 16_384
 
-    /// How long the keys of one list may be together, about; the rest is for the next one.
+    /// The approximate limit on the total length of the keys in one result; the rest is left for the next call.
     private static let maximumByteCount = 64 << 20
 
     private let clusterQuery: ClusterQuery
@@ -103,7 +103,7 @@ package struct ClusterQueryOperation: Sendable {
             let node = table.members[Int(position.member)].id
             findings.snapshotReplies.append(SnapshotReply(node: node, bytes: bytes))
             return nextTurn()
-        // Whatever a peer says, it is no answer to another question.
+        // An answer that does not fit the question counts as no answer.
         case (.list, _), (.count, _), (.draw, _), (.share, _), (.syncStatus, _), (.flush, _),
             (.invalidate, _), (.changes, _), (.delivery, _), (.snapshots, _), (.visibility, _):
             return fail()
@@ -115,7 +115,7 @@ package struct ClusterQueryOperation: Sendable {
         if case .member = clusterQuery { return .finished(findings) }
         if case .snapshots = clusterQuery { return nextTurn() }
         silentMembers.append(position.member)
-        // Nobody can speak for another member's copies.
+        // No other member can report the sync status of a silent one.
         if case .syncStatus = clusterQuery { return .failed(silent: silentMembers) }
         guard silentMembers.count < table.ownerCount else { return .failed(silent: silentMembers) }
         switch clusterQuery {
@@ -128,7 +128,7 @@ package struct ClusterQueryOperation: Sendable {
         }
     }
 
-    /// The slots were placed in another way: positions mean nothing any more.
+    /// Restarts the current part after a placement change, which makes positions meaningless.
     package mutating func restart(in table: PlacementTable) -> Step {
         precondition(!table.members.isEmpty, "nobody can be asked for keys")
         self.table = table
@@ -161,10 +161,10 @@ package struct ClusterQueryOperation: Sendable {
 
     private mutating func receive(_ page: KeyPage) -> Step {
         if let place = page.nextPlace {
-            // Whoever does not get ahead would be asked for ever.
+            // A member whose place does not advance would be asked forever.
             guard place > position.place, place <= KeyCursor.maximumPlace(in: table) else { return fail() }
         }
-        // Its keys are left to the thorough pass, which first waits for deletions that are on their way.
+        // The keys of an incomplete member are left to the thorough pass, which first waits for deletions in flight.
         guard page.isComplete || position.isThorough else { return beginAnew() }
         findings.keys += page.keys.filter { share?.contains(KeySlot(of: $0.span)) ?? true }
         examinedCount += page.examinedCount
@@ -186,7 +186,7 @@ package struct ClusterQueryOperation: Sendable {
         return nextSpeaker()
     }
 
-    /// Passes the silent members over; behind the last member comes the next part.
+    /// Skips the silent members, and moves to the next part after the last member.
     private mutating func nextSpeaker() -> Step {
         while Int(position.member) < table.members.count, isPassedOver(position.member) {
             position.member += 1
@@ -202,7 +202,7 @@ package struct ClusterQueryOperation: Sendable {
         turnCount += 1
         position.member = (position.member + 1) % UInt16(table.members.count)
         guard turnCount == table.members.count else { return step }
-        // Every key is held by as many members.
+        // Each key was counted once by each of its owners.
         findings.keyCount = (findings.keyCount + table.ownerCount - 1) / max(1, table.ownerCount)
         return .finished(findings)
     }

@@ -17,7 +17,7 @@ package struct KeyCursor: Hashable, Sendable {
 
     package let rawValue: UInt64
 
-    /// The cursor that a client names; `nil` when it can be none.
+    /// Makes the cursor that a client has sent; returns `nil` if the number is not a valid cursor.
     package init?(rawValue: UInt64) {
         guard rawValue >> Self.bitCount == 0, SlotPart(number: UInt8(rawValue & 0x7F)) != nil else {
             return nil
@@ -64,7 +64,7 @@ struct KeyPosition: Hashable, Sendable {
     var part: SlotPart
     /// Whether members report whatever they hold of the part, and not only what they are the first owner of.
     var isThorough = false
-    /// Whose turn it is.
+    /// The index of the member that is asked next.
     var member: UInt16 = 0
     /// The place in that member's store.
     var place = 0

@@ -1,9 +1,10 @@
 package import GridCollections
 package import GridIdentity
 
-/// Selects the keys of one key space that match a pattern.
+/// Selects the keys of one database that match a pattern.
 ///
-/// Members match names, not keys. So they get a pattern that may let more through, and the node that asked has the last word.
+/// Members match the stored names, which encode the database as well as the key. So they get a pattern that may match too much,
+/// and the node that asked filters their results.
 package struct KeyPattern: Sendable {
     private static var star: UInt8 { UInt8(ascii: "*") }
 

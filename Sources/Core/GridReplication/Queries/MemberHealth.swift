@@ -2,8 +2,15 @@ import GridDeterminism
 import GridWire
 
 /// What a member tells operators beyond its ``MemberLoad``; 0.3.0 neither sends nor reads it.
+///
+/// On the wire it is a ``SyncStatus``; a count of hot keys, each a hash in 64 bits and its sampled count; and the byte 0, or 1
+/// and the ``Program``.
 package struct MemberHealth: Hashable, Sendable {
-    /// What only the program around the member knows.
+    /// The facts that only the program which runs the member knows.
+    ///
+    /// On the wire they are the version as text; the wall time, the two leave times, the certificate expiry and the error count
+    /// as variable integers; a byte that is 1 if snapshots fail; a count and the duration counts; and a count and the settings,
+    /// each as two texts.
     package struct Program: Hashable, Sendable {
         private static let maximumCount = 64
         private static let maximumTextByteCount = 4_096
@@ -21,7 +28,7 @@ package struct MemberHealth: Hashable, Sendable {
         package var errorCount: UInt64 = 0
         /// The commands in each bucket of a histogram of their durations.
         package var durationCounts: [UInt64] = []
-        /// Those that should be the same on all members.
+        /// The settings that should be the same on all members.
         package var settings: [Setting] = []
 
         package init() {}

@@ -2,6 +2,10 @@ import GridDeterminism
 import GridWire
 
 /// What a member holds, what it has done since it started, and how far it is from each zone.
+///
+/// On the wire it is seven variable integers: entries, memory used, memory limit, hits, misses, accepted writes and evictions. A
+/// count of up to 256 zones follows, each with its name as text and its shortest round trip in nanoseconds, and then optionally a
+/// ``MemberHealth``.
 package struct MemberLoad: Hashable, Sendable {
     /// The shortest round trip to a member of a zone.
     package struct RoundTrip: Hashable, Sendable {

@@ -3,7 +3,23 @@ import GridIdentity
 import GridStore
 package import GridWire
 
-/// How each ``MemberQuestion`` and ``MemberAnswer`` is marked.
+/// The first byte of a ``MemberQuestion`` (kind 48) and of a ``MemberAnswer`` (kind 49), which continue as follows.
+///
+/// Numbers are variable integers unless their size is given.
+///
+///     tag  question                                     answer
+///     0    flags (8 bits); the placement's fingerprint  flags (8 bits); with flag 2 the next place; how many keys
+///          (64); the part of the slots (8); a place;    were examined; a count, and the keys as bytes
+///          a limit; with flag 2 the pattern as bytes
+///     1    nothing                                      how many entries the member holds
+///     2    a number in 64 bits                          a key as bytes, empty if there is none
+///     3    nothing                                      the byte 0, or 1 and an address
+///     4    nothing                                      flags (8 bits); the placement's fingerprint (64); how many
+///                                                       slots the member owns, and how many of them are synced
+///     5    bytes for the snapshot service               bytes
+///     6    a stamp and a value, in 64 bits each         nothing
+///     7    (asked as the two bytes 1 and 7)             a `MemberLoad`
+///     8    a `ClientReport`                             (answered with tag 6, or with 3 and 0 if it has no use for it)
 private enum Tag {
     static let list: UInt8 = 0
     static let count: UInt8 = 1
@@ -12,21 +28,22 @@ private enum Tag {
     static let syncStatus: UInt8 = 4
     static let snapshots: UInt8 = 5
     static let keyEvents: UInt8 = 6
-    /// As a question it follows ``count``, where an older member skips it, so it needs no capability.
+    /// In a question this tag follows ``count``; a member of 0.2.0 or earlier skips it and answers the count, so it needs no
+    /// capability.
     static let load: UInt8 = 7
     static let clientReport: UInt8 = 8
 }
 
-/// What else is said of a list, as bits.
+/// The flags of the questions and answers with the tags 0 and 4.
 private enum Flag {
-    // Of a question.
+    // In the question for a list.
     static let isThorough: UInt8 = 1
     static let hasPattern: UInt8 = 2
-    // Of an answer.
+    // In the answer with a list.
     static let isComplete: UInt8 = 1
     static let goesOn: UInt8 = 2
 
-    // Of what a member says of its slots.
+    // In a sync status.
     static let wasSynced: UInt8 = 1
     static let isLeaving: UInt8 = 2
     static let expectsChange: UInt8 = 4
@@ -36,7 +53,7 @@ private enum Flag {
 }
 
 extension MemberAnswer {
-    /// More keys than this fit into no memory.
+    /// A limit for decoding, above the number of keys that any memory can hold.
     fileprivate static let maximumCount = 1 << 48
 }
 
@@ -131,7 +148,7 @@ extension WireWriter {
             writeCount(count)
         case .drawn(let key):
             write(Tag.draw)
-            // No key is empty.
+            // The empty key stands for none, since no real key is empty.
             let bytes = key ?? []
             writeCountedBytes(bytes.span)
         case .serves(let address):

@@ -4,20 +4,20 @@ package import GridIdentity
 /// What one member is asked about itself and the keys that it holds.
 package enum MemberQuestion: Hashable, Sendable {
     case list(KeyListQuestion)
-    /// How many it holds of key space 0.
+    /// How many keys the member holds in database 0.
     case count
-    /// Any one of them.
+    /// A random key, which this number selects.
     case draw(UInt64)
     /// Where it serves clients of the Redis protocol.
     case clientAddress
-    /// How far it has come with the slots that it owns.
+    /// The member's ``SyncStatus``.
     case syncStatus
     case snapshots([UInt8])
     /// It is to adopt this selection of keyspace notifications.
     case keyEvents(StampedSetting)
     /// Its ``MemberLoad``; a member that is too old for the question answers ``count`` instead.
     case load
-    /// It is to take note of this; a member that has no use for it answers ``MemberAnswer/serves(_:)``.
+    /// Delivers a report; a member that has no use for it answers ``MemberAnswer/serves(_:)``.
     case clientReport(ClientReport)
 }
 
@@ -31,7 +31,7 @@ package struct KeyListQuestion: Hashable, Sendable {
     package var part: SlotPart
     /// Whether keys are wanted that have another first owner, too.
     package var isThorough: Bool
-    /// Where the member goes on.
+    /// The place in the member's store at which the list continues.
     package var place: Int
     /// How many keys to look at, about.
     package var limit: Int
@@ -54,7 +54,7 @@ package enum MemberAnswer: Hashable, Sendable {
     case listed(KeyPage)
     case counted(Int)
     case drawn([UInt8]?)
-    /// `nil` when it serves none.
+    /// The address for Redis clients; `nil` when the member serves none.
     case serves(NodeAddress?)
     case owns(SyncStatus)
     case adopted
@@ -64,11 +64,11 @@ package enum MemberAnswer: Hashable, Sendable {
 
 /// Some keys of one member.
 package struct KeyPage: Hashable, Sendable {
-    /// Those that match.
+    /// The keys that match the pattern.
     package var keys: [[UInt8]] = []
     /// How many were looked at.
     package var examinedCount = 0
-    /// Where the member goes on; `nil` at the end of the part.
+    /// The place in the member's store at which the list continues; `nil` at the end of the part.
     package var nextPlace: Int?
     /// Whether the member has everything that it is the first owner of, by the placement of the question.
     package var isComplete: Bool

@@ -9,7 +9,7 @@ package struct ReplicaQuestion: Hashable, Sendable {
         /// No replica is known, so they do only if the member leaves gracefully.
         case unconfirmed
         case replicated
-        /// Since replicas confirmed them, enough members have crashed to take every copy along.
+        /// Since replicas confirmed them, enough members have crashed that every copy may be lost.
         case doubtful
     }
 
@@ -32,7 +32,7 @@ package struct ReplicaQuestion: Hashable, Sendable {
     package let wantedCount: Int
     /// Whether some of the writes may have bypassed the outboxes, as those of concern `quorum` do.
     package let includesDirectWrites: Bool
-    /// `nil` for as long as members are willing to wait.
+    /// How long to wait for the count; `nil` for the longest wait that members allow.
     package let timeout: Duration?
 
     package init(sources: [Source], wantedCount: Int, includesDirectWrites: Bool = false, timeout: Duration?)
@@ -51,12 +51,12 @@ package struct ReplicaCount: Hashable, Sendable {
     /// Whether waiting would not raise the count: nothing is on its way to the other owners.
     package let isFinal: Bool
 
-    /// While nothing is known.
+    /// The count before any answer has arrived.
     package static let unknown = ReplicaCount(count: 0, isFinal: false)
 
     package init(count: Int, isFinal: Bool) { (self.count, self.isFinal) = (count, isFinal) }
 
-    /// What holds for the writes of both.
+    /// The count that holds for the writes of both answers together.
     package func combined(with other: ReplicaCount) -> ReplicaCount {
         ReplicaCount(count: min(count, other.count), isFinal: isFinal && other.isFinal)
     }

@@ -1,15 +1,15 @@
 package import GridIdentity
 
-/// How far a member has come with the slots that it owns, as it says itself.
+/// A member's own report of how many of its slots are synced, and of what else makes it unsafe to stop a node.
 ///
-/// When every member of a cluster has all of its slots, goes by the same placement and stays, each key has all of its copies.
+/// Every key has all its replicas when all members have the same placement, have synced all their slots, and are not leaving.
 package struct SyncStatus: Hashable, Sendable {
-    /// The fingerprint of the placement that the member goes by.
+    /// The fingerprint of the placement that the member uses.
     package var placement: UInt64
     package var ownedSlotCount: Int
-    /// How many of these it has received completely from those who had them before.
+    /// How many of these it has received completely from their former owners.
     package var syncedSlotCount: Int
-    /// Whether it has ever had everything of a slot; members that start together have nothing to hand over.
+    /// Whether it has ever had a synced slot; if no member has, the cluster is new and there is nothing to hand off.
     package var wasSynced: Bool
     /// Whether it takes no requests of its users any more, because it leaves.
     package var isLeaving: Bool
@@ -17,7 +17,7 @@ package struct SyncStatus: Hashable, Sendable {
     package var expectsChange: Bool
     /// Whether it has refused copies for lack of memory, and still lacks them.
     package var lacksCopies = false
-    /// Whether what it cannot evict leaves no room for its part of what another member holds.
+    /// Whether its entries that must not be evicted leave no room for its share of another member's entries.
     package var lacksRoom = false
     /// Whether one of its outboxes has overflowed, and that owner has yet to get the writes.
     package var hasOverflow = false

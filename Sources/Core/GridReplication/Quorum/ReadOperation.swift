@@ -3,9 +3,9 @@ package import GridVersioning
 
 /// A read of one key at other nodes: whom to ask, when the answers suffice, and what they amount to.
 ///
-/// It asks as many owners as the level requires, and one more for each that fails. When the owners that answered hold
-/// nothing and are not settled in the slot, it goes on to those who may hold the key from before the ownership changed:
-/// this node itself, then the first two of the others one by one, then the rest together. Nodes are named by their index in the placement.
+/// It asks as many owners as the level requires, and one more for each that fails. If the owners that answered hold nothing and
+/// have not synced the slot, it turns to the members that may hold the key from an earlier placement: first this node itself,
+/// then two of the others one by one, then the rest together. Nodes are named by their index in the placement.
 ///
 /// A slow read has no time for so many round trips. It asks the next few at once, and still takes their answers in that order.
 package struct ReadOperation: Sendable {
@@ -22,7 +22,7 @@ package struct ReadOperation: Sendable {
     package enum Outcome: Hashable, Sendable {
         /// The newest version among the answers. `stale` names the owners that answered with less.
         case newest(StoredForm, stale: [UInt16])
-        /// Nobody who should know holds anything.
+        /// None of the members that could hold the key has an entry.
         case nothing
         /// All that is held is older than the floor.
         case outdated
@@ -33,13 +33,13 @@ package struct ReadOperation: Sendable {
     private static let aheadCount = 4
 
     private let required: Int
-    /// Whether only those count who take themselves for owners.
+    /// Whether an answer counts only if its sender considers itself an owner.
     private let demandsOwners: Bool
-    /// Nothing older will do.
+    /// The oldest version that the read accepts.
     private let floor: Version?
     /// The owner whose answer is waited for even when there are enough others.
     private var awaited: UInt16?
-    /// Who may be asked besides, in order.
+    /// The members other than the owners that may hold the key, in the order in which they are asked.
     private var others: [UInt16]
     private var askedOtherCount = 0
     /// What this node holds although it is no owner.
@@ -47,7 +47,7 @@ package struct ReadOperation: Sendable {
     private var unasked: [UInt16]
     private var waitingFor: [UInt16] = []
     private var unreachable: [UInt16] = []
-    /// Who was asked as an owner and is none in its own view.
+    /// The members that were asked as owners, but do not consider themselves owners.
     private var strangers: [UInt16] = []
     private var answered: [UInt16] = []
     private var newest: StoredForm?
@@ -55,7 +55,7 @@ package struct ReadOperation: Sendable {
     private var isSynced = false
     /// Whether the read is slow, and has yet to ask ahead.
     private var isHurried = false
-    /// Who was asked before its turn, and what it has answered.
+    /// The members that a slow read has asked before their turn, with their answers.
     private var ahead: [(node: UInt16, reply: (answer: ReplicaAnswer, isOwner: Bool)?)] = []
 
     /// Makes a read of `owners`, the nearest first, of which `required` must answer.
@@ -65,8 +65,8 @@ package struct ReadOperation: Sendable {
     ///
     /// With a `floor`, further owners are asked until one holds that version or a newer one.
     ///
-    /// When it `demandsOwners`, what others know is looked at, but does not count as one of the answers. The answer of
-    /// an `awaited` owner is needed in any case, unless it fails or ``stopAwaiting()`` is called.
+    /// When it `demandsOwners`, an entry from a member that is no owner is considered, but does not count as a required answer.
+    /// The answer of an `awaited` owner is needed in any case, unless it fails or ``stopAwaiting()`` is called.
     package init(
         required: Int, demandsOwners: Bool = false, floor: Version? = nil, owners: [UInt16], others: [UInt16],
         awaiting awaited: UInt16? = nil,
@@ -105,7 +105,7 @@ package struct ReadOperation: Sendable {
         return take(advance())
     }
 
-    /// A node answered; `isOwner` tells whether it takes itself for an owner.
+    /// A node answered; `isOwner` tells whether it considers itself an owner.
     package mutating func receive(
         _ answer: ReplicaAnswer, from node: UInt16, isOwner: Bool = true
     ) -> Step {
@@ -116,10 +116,10 @@ package struct ReadOperation: Sendable {
         return take(advance())
     }
 
-    /// Whether the read lacks answers because members do not take themselves for owners.
+    /// Whether the read lacks answers because members do not consider themselves owners.
     package var hasStrangers: Bool { !strangers.isEmpty && answered.count < required }
 
-    /// Asks those once more who did not take themselves for owners.
+    /// Asks the members again that did not consider themselves owners.
     package mutating func askStrangers() -> Step {
         defer { strangers.removeAll() }
         versions.removeAll { strangers.contains($0.node) }
@@ -154,13 +154,13 @@ package struct ReadOperation: Sendable {
             answered: answered.count, required: neededCount(lacking: unreachable), nodes: unreachable)
     }
 
-    /// Answers that prove nothing make further ones necessary.
+    /// How many answers the read needs; it exceeds the required number if those answers were inconclusive.
     private func neededCount(lacking nodes: [UInt16]) -> Int {
         answered.count < required ? required : answered.count + nodes.count
     }
 
     private mutating func record(_ answer: ReplicaAnswer, from node: UInt16, isOwner: Bool) {
-        // Once there are enough answers, others are asked on purpose.
+        // After the required answers, the read asks members that are no owners on purpose, so their answers count.
         if isOwner || !demandsOwners || answered.count >= required {
             answered.append(node)
         } else {
@@ -217,7 +217,7 @@ package struct ReadOperation: Sendable {
         return .finished(failure)
     }
 
-    /// What comes of a read that has found nothing new enough: only an older value is worth telling.
+    /// The outcome when nothing is new enough: outdated if an older value was found, and otherwise nothing.
     private var outcomeWithoutEntry: Outcome { newest?.metadata.isTombstone == false ? .outdated : .nothing }
 
     private func isNewEnough(_ form: StoredForm) -> Bool { floor.map { $0 <= form.metadata.version } ?? true }
@@ -235,7 +235,7 @@ package struct ReadOperation: Sendable {
         return .finished(failure)
     }
 
-    /// The required answers are in and know of nothing: asks those who may still know.
+    /// Asks the next member that may hold the key, after the required answers have found nothing.
     private mutating func askNextHolder() -> Step {
         guard waitingFor.isEmpty else { return .wait }
         let next: UInt16

@@ -14,7 +14,7 @@ package enum WriteConcern: UInt8, Hashable, Sendable, CaseIterable {
     /// Every owner holds it.
     case all
 
-    /// Whether only copies count whose holder takes itself for an owner, too.
+    /// Whether a copy counts only if its holder considers itself an owner.
     ///
     /// Inlinable for `gridbench sessions`.
     @inlinable
@@ -45,7 +45,7 @@ package enum ReadLevel: UInt8, Hashable, Sendable, CaseIterable {
     /// Every owner; the newest version wins.
     case all
 
-    /// Whether only answers count whose sender takes itself for an owner, too.
+    /// Whether an answer counts only if its sender considers itself an owner.
     package var demandsOwners: Bool { self != .one }
 
     /// How many of `ownerCount` owners must answer.

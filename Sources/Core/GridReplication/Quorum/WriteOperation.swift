@@ -3,8 +3,9 @@
 /// The entry is sent to every owner at once. The operation is decided when enough confirmed, or when those left
 /// cannot make up the number any more. Nodes are named by their index in the placement.
 ///
-/// A member that does not take itself for an owner has the entry and passes it on. That is as good as one copy, but no part of a
-/// majority: the real owners may not have it yet. It, or whoever takes its place, is asked again.
+/// A *stranger* is a member that was sent the write but does not consider itself an owner. It stores the entry and passes it on.
+/// That satisfies the concern `one`, but does not count towards a majority, because the real owners may not have the entry yet.
+/// The stranger, or the member that replaces it, is asked again.
 package struct WriteOperation: Sendable {
     /// What is known after an event.
     package enum Step: Hashable, Sendable {
@@ -44,7 +45,7 @@ package struct WriteOperation: Sendable {
     /// Whether no owner is waited for any more.
     package var isComplete: Bool { isDecided && waitingFor.isEmpty }
 
-    /// Whether the write waits for members that do not take themselves for owners.
+    /// Whether the write waits for members that do not consider themselves owners.
     package var hasStrangers: Bool { !isDecided && !strangers.isEmpty }
 
     /// The owners that have neither confirmed nor failed.
@@ -58,10 +59,10 @@ package struct WriteOperation: Sendable {
         (confirmedCount, required, waitingFor + unreachable + strangers)
     }
 
-    /// Looks whether the write can be decided before anybody answered.
+    /// Decides the write at once if it needs no answer, or cannot get enough.
     package mutating func start() -> Step { decide() }
 
-    /// A node answered; `isOwner` tells whether it takes itself for an owner.
+    /// A node answered; `isOwner` tells whether it considers itself an owner.
     package mutating func receive(
         _ receipt: ReplicationReceipt, from node: UInt16, isOwner: Bool = true
     ) -> Step {
@@ -85,7 +86,7 @@ package struct WriteOperation: Sendable {
         return decide()
     }
 
-    /// Waits once more for those who did not take themselves for owners, and returns them.
+    /// Returns the strangers, and waits for their answers again.
     package mutating func takeStrangers() -> [UInt16] {
         defer { strangers.removeAll() }
         waitingFor += strangers

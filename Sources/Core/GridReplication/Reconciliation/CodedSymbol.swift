@@ -23,7 +23,7 @@ package struct CodedSymbol: Hashable, Sendable {
 
     package var isEmpty: Bool { self == CodedSymbol() }
 
-    /// The item of which this is the sum, if it is one; a sum of several looks like one once in four thousand million.
+    /// The item, if the symbol contains exactly one; a sum of several is mistaken for one with a probability of 2⁻³².
     var singleItem: KeyVersion? {
         let item = KeyVersion(timestamp: timestamp, keyHash: keyHash, origin: origin)
         return !isEmpty && Self.checksum(of: item) == checksum ? item : nil

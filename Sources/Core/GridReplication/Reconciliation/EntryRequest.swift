@@ -6,7 +6,7 @@ package import GridWire
 package struct EntryRequest: Hashable, Sendable {
     package let slot: KeySlot
     package let selection: SlotSelection
-    /// The page of the receiver's store in which they are; `nil` for anywhere in the slot.
+    /// The page of the receiver's store that holds the entries; `nil` for the whole slot.
     package let range: ScanRange?
 
     /// How many requests are gathered before they are sent; a message may hold twice as many.
@@ -22,6 +22,11 @@ package struct EntryRequest: Hashable, Sendable {
 }
 
 extension WireWriter {
+    /// Writes the content of a message of kind 42 or 64.
+    ///
+    /// It begins with a count. Each request has its slot in 16 bits, a count, and that many short names of 32 bits; no names
+    /// select the whole slot. If any request is for one page, a list follows that has for each request the byte 0, or 1 and the
+    /// cursors at which the page begins and ends, in 64 bits each.
     package mutating func write(_ requests: [EntryRequest]) {
         writeCount(requests.count)
         for request in requests {
@@ -57,7 +62,7 @@ extension WireReader {
             let nameCount = try readCount(of: "requested versions", maximum: EntryRequest.maximumCount)
             var names: [UInt32] = []
             for _ in 0..<nameCount { names.append(try readUInt32()) }
-            // The names are looked up in order.
+            // A selection finds its names by binary search.
             names.sort()
             requests.append(
                 EntryRequest(

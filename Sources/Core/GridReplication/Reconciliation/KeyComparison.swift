@@ -10,7 +10,7 @@ package import GridVersioning
 /// scanning only that stretch. A step thus costs the same at any slot size, and the whole is linear.
 package struct KeyComparison: Sendable {
     private enum Stage: Sendable {
-        /// With the page that was named last.
+        /// This node names its keys; the page is the one in the open question.
         case offering(from: ScanCursor, VersionPage?)
         case listing(from: ScanCursor)
         case finished
@@ -24,7 +24,7 @@ package struct KeyComparison: Sendable {
     package private(set) var hasSent = false
     /// Whether this node lacked anything.
     package private(set) var hasRequested = false
-    /// Whether the other owner is not sent something, because of what it has evicted.
+    /// Whether an entry was withheld from the other owner because of its eviction stamp.
     package private(set) var hasWithheld = false
 
     private let greatestEvictedStamp: UInt64
@@ -92,7 +92,7 @@ package struct KeyComparison: Sendable {
             slot: slot, isHandoff: isHandoff, difference: difference, range: range)
     }
 
-    /// Finds what the holder of `held` wants of a page, and what it lacks and may have evicted.
+    /// Finds the entries of a page that an owner with the `held` versions needs, and those that it lacks but may have evicted.
     private func compare(_ page: VersionPage, with held: [Version?], floor: UInt64, withOlder: Bool)
         -> (wanted: SlotSelection, unwanted: SlotSelection, mayReplace: Bool)
     {

@@ -4,15 +4,15 @@ package import GridVersioning
 
 /// The slots that one owner compares with another, a few at a time.
 ///
-/// Whether a slot is the same at both is asked for many at once, because it costs no look at the entries. For those that
-/// differ both sides list what they hold, so only ``slotsAtOnce`` of them are taken up together.
+/// One message asks for the digests of many slots, because a digest needs no look at the entries. For a slot that differs, both
+/// sides have to list their versions, so only ``slotsAtOnce`` such slots are compared together.
 package struct ReplicaComparison: Sendable {
     /// What has been found out about a slot, or about one page of it.
     package struct Outcome: Hashable, Sendable {
         package let slot: KeySlot
         package let isHandoff: Bool
         package var difference: SlotDifference
-        /// The page: in this node's store for what is to be sent or withheld, and in the other owner's for the rest.
+        /// The range of the page; it refers to this node's store for what is sent or withheld, and otherwise to the peer's store.
         package var range: ScanRange?
     }
 
@@ -20,19 +20,19 @@ package struct ReplicaComparison: Sendable {
     package static let slotsAtOnce = 8
     private static let leastSymbolCount = 4
 
-    /// The slots that have not been taken up.
+    /// The slots whose comparison has not begun.
     private var waiting = SlotSet()
-    /// Those that come before the others, the last one first; some may have been taken up.
+    /// The slots to compare first, in reverse order; some may have been compared already.
     private var preferred: [KeySlot] = []
     /// The digests of this node's copies, when it is not known which of the slots differ.
     private var digests: SlotDigests?
     private var isHandoff = false
     private var lostAt = HybridTimestamp.zero
-    /// The slots that differ, without it being known how.
+    /// The slots that are known to differ, and whose difference has yet to be decoded.
     private var decoding: [SlotComparison] = []
     /// The slots that the latest questions are about.
     private var asked: [SlotComparison] = []
-    /// How many symbols the latest slots needed, times sixteen: the next one begins with nearly as many.
+    /// The moving average of the symbols that a slot has needed, times 16; it sets the size of the next slot's first request.
     private var meanSymbolCount = 16 * leastSymbolCount
 
     package init() {}
@@ -41,10 +41,10 @@ package struct ReplicaComparison: Sendable {
 
     private var firstSymbolCount: Int { max(Self.leastSymbolCount, meanSymbolCount * 3 / 64) }
 
-    /// Takes up slots of which it is not known whether they differ; `digests` cover all versions.
+    /// Begins to compare slots that may or may not differ; `digests` cover all versions.
     ///
-    /// `isHandoff` tells whether the other has just become an owner, and `lostAt` up to when it was one before. The `hottest` slots are needed most: those among `slots`
-    /// come first, in this order.
+    /// `isHandoff` tells whether the peer has just become an owner, and `lostAt` until when it was one before. Those of the
+    /// `hottest` slots that are among `slots` are compared first, in that order.
     ///
     /// - Precondition: nothing is being compared.
     package mutating func begin(
@@ -59,7 +59,7 @@ package struct ReplicaComparison: Sendable {
         self.lostAt = lostAt
     }
 
-    /// Takes up slots that are known to differ.
+    /// Begins to compare slots that are known to differ.
     ///
     /// - Precondition: nothing is being compared.
     package mutating func begin(repairing slots: SlotSet) {
@@ -80,7 +80,7 @@ package struct ReplicaComparison: Sendable {
         return asked.indices.map { asked[$0].ask(firstSymbolCount: count) }
     }
 
-    /// Takes up as many slots as one message may ask about.
+    /// Begins to compare as many waiting slots as one message may ask about.
     private mutating func takeUpNext() {
         var latest = KeySlot(index: 0)
         while asked.count + decoding.count < SlotQuestion.maximumCount,

@@ -5,23 +5,25 @@ package import GridWire
 
 /// What two owners compare regularly: one number for all slots that they share, and a short one for each of them.
 package struct SharedDigest: Hashable, Sendable {
-    /// Tells whether two owners mean the same by it: the same slots, and marks of the same form.
+    /// A hash of the placement and the ``form``; the marks of two owners are comparable only if it is equal.
     package let basis: UInt32
-    /// Equal when the copies are the same.
+    /// The sum of the shared slots' digests and of a hash of the placement and the ``form``; it wraps around at 64 bits.
+    ///
+    /// The digest of a slot is the sum of the hashes of the versions whose values have not expired at the cutoff time.
     package let root: UInt64
     /// For each shared slot, ascending: 15 bits of its digest, and in the lowest bit whether entries were evicted from it.
     package let marks: [UInt16]
 
-    /// Another number whenever marks get another meaning: members that differ in it compare nothing.
+    /// The version of the marks' format; members with different versions compare nothing.
     private static let form: UInt64 = 1
-    /// How far ahead of the clock versions must last to be compared: more than clocks differ and messages take.
+    /// How far the cutoff for expiring entries is ahead of the clock; it exceeds clock offsets and message delays.
     package static let margin: Duration = .seconds(5)
 
     /// `placement`: the fingerprint of the placement, from which the shared slots follow.
     package init(of slots: [KeySlot], _ digests: SlotDigests, asOf cutoff: WallTime, placement: UInt64) {
         let seed = StableHash.mix(placement &+ Self.form)
         basis = UInt32(truncatingIfNeeded: seed)
-        // Two bytes are easily equal by chance; with another salt each time the next check notices it.
+        // Short marks often collide. The salt changes with each check, so a later check finds the difference.
         let salt = StableHash.mix(cutoff.milliseconds)
         var sum = seed
         marks = slots.map { slot in
@@ -32,7 +34,7 @@ package struct SharedDigest: Hashable, Sendable {
         root = sum
     }
 
-    /// The positions of the slots in which the copies differ: those from which nobody has evicted anything, or the others.
+    /// The positions of the slots whose marks differ, among those with evictions at either owner or among those without any.
     package func differences(from other: [UInt16], withEvictions: Bool = false) -> [Int] {
         guard marks.count == other.count else { return [] }
         return marks.indices.filter {
@@ -44,12 +46,16 @@ package struct SharedDigest: Hashable, Sendable {
 /// What an owner answers to the root of a ``SharedDigest``.
 package enum DigestAnswer: Hashable, Sendable {
     case same
-    /// It cannot tell: its copy is not complete yet.
+    /// The owner cannot compare yet, because its copy or its digests are incomplete.
     case incomplete
     case different(basis: UInt32, marks: [UInt16])
 }
 
 extension WireWriter {
+    /// Writes the content of a message of kind 39.
+    ///
+    /// It is the byte 0 for the same, 1 for incomplete, or 2 for different. After 2 follow the basis in 32 bits, a count, and the
+    /// marks in 16 bits each.
     package mutating func write(_ answer: DigestAnswer) {
         switch answer {
         case .same: write(UInt8(0))

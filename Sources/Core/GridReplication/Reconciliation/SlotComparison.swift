@@ -4,19 +4,19 @@ package import GridVersioning
 
 /// What two owners have to send each other so that both hold the newest versions of a slot.
 package struct SlotDifference: Hashable, Sendable {
-    /// What the other one lacks.
+    /// The versions that the peer lacks.
     package var toSend = SlotSelection.nothing
-    /// Whether it may hold older versions of any of those keys.
+    /// Whether the peer may hold older versions of any of those keys.
     package var mayReplace = true
-    /// What this one lacks.
+    /// The versions that this node lacks.
     package var toRequest = SlotSelection.nothing
-    /// What only the other one holds, and is no newer than what this one has evicted: a change that is gone may have replaced it.
+    /// The entries that only the peer holds, up to this node's eviction stamp; this node may have evicted newer versions of them.
     package var doubtful = SlotSelection.nothing
-    /// The reverse: what only this one holds, and is not sent because of what the other one has evicted.
+    /// The entries that only this node holds, and does not send because they are not above the peer's eviction stamp.
     package var withheld = SlotSelection.nothing
-    /// The latest stamp that the other one has evicted, if anything is withheld.
+    /// The peer's eviction stamp, if anything is withheld.
     package var evictedStamp = HybridTimestamp.zero
-    /// Whether coded symbols could not tell, so that the other fields say nothing; see ``KeyComparison``.
+    /// Whether coded symbols failed to find the difference, so that the other fields are meaningless; see ``KeyComparison``.
     package private(set) var isUnknown = false
 
     package static var unknown: SlotDifference {
@@ -33,10 +33,12 @@ package struct SlotDifference: Hashable, Sendable {
 
 /// The comparison of one slot with another owner's copy, from the first question to the difference.
 ///
-/// An owner does not get back what it has evicted: a version that it lacks, and that is no newer than the latest it
-/// evicted from the slot, is left out. It may have evicted a newer one. A version of a key that it holds an older one of is
-/// always sent. Who has just become an owner gets everything, unless it was one before and others took its place for a while:
-/// then what was written before that, and it lacks, counts as evicted, too.
+/// An owner is not sent back what it has evicted. If it lacks a key, it gets only a version above its eviction stamp for the
+/// slot, because it may have evicted a newer version than one below. If it holds an older version of the key, it always gets the
+/// newer one.
+///
+/// In a handoff the new owner gets everything, whatever it has evicted. The exception is a member that owned the slot before and
+/// was replaced for a while: its eviction stamp still counts for what was written before it lost the slot.
 package struct SlotComparison: Sendable {
     private enum Stage: Sendable {
         /// It is not known yet whether there is a difference.
@@ -46,28 +48,28 @@ package struct SlotComparison: Sendable {
 
     /// Beyond so many symbols it is cheaper to compare key by key.
     private static let maximumSymbolCount = 8_192
-    /// From so many entries on, listing the slot for another round costs more than symbols that turn out to be too many.
+    /// From this many entries on, a round asks for extra symbols, because listing the slot again costs more than unused symbols.
     private static let largeVersionCount = 16_384
-    /// A slot is handed off without a listing if it has so many entries for each that the new owner has already.
+    /// A slot is handed off whole, without a listing, if this node has at least this many entries for each one of the new owner.
     private static let listingRatio = 64
 
     package let slot: KeySlot
-    /// Whether the other one has become an owner and is to get all of the slot.
+    /// Whether the peer has become an owner and is to get all of the slot.
     package let isHandoff: Bool
-    /// The other one is sent the keys above this packed stamp that it lacks, whatever it has evicted.
+    /// The cap on the peer's eviction stamp, packed: the peer is sent every missing key above it, whatever it has evicted.
     private let greatestEvictedStamp: UInt64
-    /// Whether versions are sent of which the other one holds a newer one, because collections merge with what is older.
+    /// Whether the peer also gets versions that are older than its own, because an older collection may have elements to merge.
     var sendsOlder = false
     /// This node holds at least so many entries of the slot.
     var leastOwnCount = 0
     private var stage: Stage
     private var askedSymbolCount = 0
-    /// What this node holds, once it had to be listed.
+    /// This node's versions of the slot; `nil` until they are first needed.
     private var own: [KeyVersion]?
 
-    /// Begins with the digest of the own copy.
+    /// Begins by comparing the digest of this node's copy.
     ///
-    /// `lostAt`: up to when the other one was an owner before, if the slot is handed over to it.
+    /// In a handoff, `lostAt` tells until when the peer was an owner before.
     package init(of slot: KeySlot, digest: UInt64, isHandoff: Bool, lostAt: HybridTimestamp = .zero) {
         self.slot = slot
         self.isHandoff = isHandoff
@@ -121,7 +123,7 @@ package struct SlotComparison: Sendable {
         case .tooMany, .keys, .page:
             return .unknown
         case .versions(let versions, let stamp):
-            // Only a listing tells which of them an eviction here makes doubtful.
+            // If this node has evicted from the slot, only a listing tells which of the peer's entries are doubtful.
             let areFew = ownEvictedStamp == 0 && versions.count * Self.listingRatio <= leastOwnCount
             if versions.isEmpty || areFew, isHandoff, min(stamp, greatestEvictedStamp) == 0 {
                 return SlotDifference(toSend: .everything)
@@ -184,7 +186,7 @@ package struct SlotComparison: Sendable {
         SlotSelection(versions.filter { $0.timestamp <= floor && !held.containsInOrder($0.keyHash) })
     }
 
-    /// The versions that the holder of `known` wants: newer ones of the same keys, and other keys above `floor`.
+    /// The `versions` that an owner with the `known` ones needs: newer ones of its keys, and other keys above `floor`.
     private static func newer(
         in versions: [KeyVersion], to known: [KeyVersion], floor: UInt64, withOlder: Bool = false
     ) -> [KeyVersion] {
@@ -203,7 +205,7 @@ package struct SlotComparison: Sendable {
 }
 
 extension KeyVersion {
-    /// Whether an owner is to get this version, if it holds another one of the key, or none and has evicted up to `floor`.
+    /// Whether an owner needs this version, given the version that it has `held` of the key and its eviction stamp `floor`.
     func isWanted(over held: KeyVersion?, floor: UInt64, withOlder: Bool) -> Bool {
         guard let held else { return timestamp > floor }
         return withOlder || held < self

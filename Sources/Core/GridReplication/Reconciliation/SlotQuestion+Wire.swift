@@ -4,16 +4,27 @@ import GridVersioning
 package import GridWire
 
 extension KeyVersion {
-    /// What a version takes in a message.
+    /// The encoded size of a version: its timestamp in 64 bits, a hash of the key in 32, and the upper half of the origin.
     static let wireByteCount = 14
 }
 
 extension CodedSymbol {
-    /// What a symbol takes in a message.
+    /// The encoded size of a symbol: the exclusive or of some versions, and that of their 32-bit checksums.
     static let wireByteCount = 18
 }
 
-/// How each ``SlotQuestion`` is marked, above the fourteen bits of its slot.
+/// The form of a ``SlotQuestion``, in the two highest of its first 16 bits; the other 14 are the slot.
+///
+/// A message of kind 40 has the cutoff time in milliseconds (64 bits), a count, and the questions. Values that expire before the
+/// cutoff are not compared. After its first 16 bits, a question continues as follows:
+///
+///     0 digest    the sum of the hashes of all versions, tombstones included, in 64 bits; it wraps around
+///     1 keys      a count, and each key as bytes
+///     2 symbols   the number of the first symbol and how many are wanted, as variable integers
+///     3 page      the cursor at which the page begins
+///
+/// A cursor has 64 bits, and has a meaning only for the member that issued it. 0 is the beginning of the slot, or its end where
+/// an end is expected.
 private enum QuestionTag {
     static let digest: UInt16 = 0
     static let keys: UInt16 = 1 << 14
@@ -22,7 +33,18 @@ private enum QuestionTag {
     static let mask: UInt16 = 3 << 14
 }
 
-/// How each ``SlotAnswer`` is marked.
+/// The first byte of a ``SlotAnswer``.
+///
+/// A message of kind 41 has a count, and one answer for each question, in the same order. After its first byte, an answer
+/// continues as follows:
+///
+///     0 same        nothing
+///     1 different   nothing; it also means that the question has to be asked again
+///     2 too many    nothing
+///     3 versions    a count, and all versions, of 14 bytes each
+///     4 symbols     a count, and coded symbols, of 18 bytes each
+///     5 keys        a count; for each key the byte 0, or 1 and its timestamp (64 bits) and origin (32)
+///     6 page        a count; each key as bytes with its timestamp and origin; the cursor of the next page
 private enum AnswerTag {
     static let same: UInt8 = 0
     static let different: UInt8 = 1
@@ -31,7 +53,7 @@ private enum AnswerTag {
     static let symbols: UInt8 = 4
     static let keys: UInt8 = 5
     static let page: UInt8 = 6
-    /// Added when the stamp of the latest eviction follows.
+    /// Added to a tag from 3 to 6 when the slot's eviction stamp, in 64 bits, precedes the count.
     static let evicted: UInt8 = 0x80
 }
 
@@ -105,7 +127,7 @@ extension WireWriter {
         }
     }
 
-    /// No stretch ends where slots begin, so that cursor stands for the end of the slot.
+    /// Writes the end of a page; no page ends at the start cursor, so that cursor stands for the end of the slot.
     mutating func write(end: ScanCursor?) { write((end ?? .start).reversedHash) }
 
     private mutating func write(_ tag: UInt8, evictedStamp: UInt64) {

@@ -4,13 +4,13 @@ package import GridVersioning
 
 /// What one owner asks another about a slot.
 package enum SlotQuestion: Hashable, Sendable {
-    /// Do you hold the same? The digest covers all versions, whenever they end.
+    /// Asks whether the receiver has the same digest, which covers all versions regardless of their expiry.
     case digest(KeySlot, UInt64)
-    /// Give me these coded symbols of your versions.
+    /// Asks for a range of the coded symbols of the receiver's versions.
     case symbols(KeySlot, from: Int, count: Int)
-    /// Which versions of these keys do you hold?
+    /// Asks which versions of these keys the receiver holds.
     case keys(KeySlot, [[UInt8]])
-    /// Give me the page of your keys that begins here.
+    /// Asks for the page of the receiver's keys that begins at this cursor.
     case page(KeySlot, from: ScanCursor)
 
     package var slot: KeySlot {
@@ -24,13 +24,13 @@ package enum SlotQuestion: Hashable, Sendable {
 package enum SlotAnswer: Hashable, Sendable {
     case same
     case different
-    /// It holds just these: cheaper than symbols when there are few.
+    /// All versions that the owner holds, which are cheaper than symbols when there are few.
     case versions([KeyVersion], evictedStamp: UInt64)
     /// The symbols that were asked for.
     case symbols([CodedSymbol], evictedStamp: UInt64)
-    /// It holds more than it can list.
+    /// The owner holds too many versions to list them.
     case tooMany
-    /// What it holds of each key that was named.
+    /// The version that the owner holds of each key in the question.
     case keys([Version?], evictedStamp: UInt64)
     case page(VersionPage, evictedStamp: UInt64)
 }

@@ -3,8 +3,9 @@ package import GridStore
 /// Which entries of a slot another owner needs.
 package enum SlotSelection: Hashable, Sendable {
     case everything
-    /// The versions with these ``GridStore/KeyVersion/shortName``s, ascending; two versions of a slot hardly ever share
-    /// one, and an entry too many does no harm.
+    /// The versions with these ``GridStore/KeyVersion/shortName``s, in ascending order.
+    ///
+    /// Two versions of a slot hardly ever share a short name. If they do, one entry too many is selected, which does no harm.
     case versions([UInt32])
 
     package static let nothing = SlotSelection.versions([])

@@ -2,12 +2,12 @@ package import GridStore
 
 /// Finds the items in which two sets differ from the differences of their coded symbols.
 ///
-/// A symbol that is the sum of a single item gives the item away; taking it out of the others leaves more such symbols.
-/// About 1.4 symbols for each item of a large difference suffice, and up to twice as many of a small one.
+/// A symbol that is the sum of a single item reveals that item, and removing the item from the other symbols reveals further
+/// ones. About 1.4 symbols for each item of a large difference suffice, and up to twice as many of a small one.
 ///
-/// Symbols come from a peer and may be anything: what is found is bounded by their number, and so is the work.
+/// Symbols come from a peer and may be invalid, so the number of symbols bounds both the decoded items and the work.
 package struct SymbolDecoder: Sendable {
-    /// What is left of each symbol.
+    /// The differences of the two sets' symbols, with the decoded items removed.
     private var symbols: [CodedSymbol] = []
     private var found: [(item: KeyVersion, path: SymbolPath)] = []
 
@@ -45,7 +45,7 @@ package struct SymbolDecoder: Sendable {
     }
 
     private mutating func peel(_ item: KeyVersion, candidates: inout [Int]) {
-        // Each item that is taken out of real sums empties a symbol for good.
+        // With valid symbols, each decoded item empties one symbol for good, so there cannot be more items than symbols.
         guard found.count < symbols.count else {
             isContradictory = true
             return

@@ -27,7 +27,7 @@ package struct SymbolEncoder: Sendable {
         return symbols
     }
 
-    /// Goes on behind the first `symbolCount` symbols.
+    /// Skips the first `symbolCount` symbols.
     package mutating func skip(_ symbolCount: Int) {
         for index in items.indices {
             while items[index].path.number < symbolCount { items[index].path.advance() }

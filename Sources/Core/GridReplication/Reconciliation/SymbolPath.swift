@@ -1,10 +1,10 @@
 import GridDeterminism
 import GridStore
 
-/// Which coded symbols an item takes part in: all numbers from zero on, thinning out.
+/// The numbers of the coded symbols that contain an item, which become sparser as they grow.
 ///
-/// The item is in symbol 0, and in symbol `i` with probability 1 / (1 + i / 2). Then as many symbols as suit the
-/// difference can be decoded, however large it is. The next number is found by inverting the distribution of the gap.
+/// The item is in symbol 0, and in symbol `i` with probability 1 / (1 + i / 2). With this distribution, a difference of any size
+/// can be decoded from a proportional number of symbols. The next number is found by inverting the distribution of the gap.
 ///
 /// Source: Yang, Gilad, Alizadeh, "Practical Rateless Set Reconciliation" (SIGCOMM 2024), section 4.
 struct SymbolPath {

@@ -57,6 +57,8 @@ package struct BitField: Hashable, Sendable {
 /// Operations on bit fields of one value, which are carried out in order and at once.
 ///
 ///     for each: operation, overflow, width and sign in 8 bits each; offset in 32; amount in 64
+///
+/// The operation is 0 get, 1 set or 2 add. On overflow, 0 wraps, 1 saturates and 2 fails. The sign is 1 for a signed field.
 package struct BitEdit: Hashable, Sendable {
     private var fields: [BitField]
 

@@ -11,7 +11,7 @@ package enum CacheRequest: Hashable, Sendable {
     case boundedRead(key: [UInt8], maximumStaleness: Duration)
     /// Read the value of `key` as a conditional change would see it, because one is going to depend on it.
     ///
-    /// One that `watches` gets no value. Of an absent key it finds a removed entry, whose stamp is for
+    /// A read that `watches` gets no value. For an absent key it returns a removed entry, whose stamp serves as
     /// ``SlotTransaction/Requirement/absentSince``, unless the primary is of wire 1.0.
     case orderedRead(key: [UInt8], watches: Bool = false)
     /// Change the entry of a key.
@@ -178,7 +178,7 @@ package enum CacheAnswer: Hashable, Sendable {
     ///
     /// A step may have failed while the others were carried out.
     case decided([CacheAnswer]?)
-    /// The request was not carried out, or nobody can tell.
+    /// The request was not carried out, or its outcome is unknown.
     case failed(OperationFailure)
 }
 
@@ -190,7 +190,7 @@ package struct FoundEntry: Hashable, Sendable {
     package var expiry: WallTime?
     /// Whether it was deleted or has expired, and only its version is remembered; a plain read is never told of such an entry.
     package var isRemoved: Bool
-    /// Of a collection; the value is then its flat form, or empty if it is large or was not asked for.
+    /// The type of a collection, whose value is its flat form, or empty if it is large or was not asked for; `nil` for a string.
     package var kind: CollectionKind?
     /// The length of the whole value, if ``value`` is only the part that was asked for.
     package var wholeByteCount: Int?
@@ -230,7 +230,7 @@ package struct FoundEntry: Hashable, Sendable {
 
 /// How an ``EntryUpdate`` was decided.
 package struct UpdateResult: Hashable, Sendable {
-    /// Few results have an entry, which would double the size of every answer.
+    /// Holds the previous entry on the heap; few results have one, and inline it would double the size of every answer.
     private indirect enum Box: Hashable, Sendable {
         case entry(FoundEntry)
     }
@@ -282,7 +282,7 @@ extension CacheAnswer {
         }
     }
 
-    /// The same for a member that knows neither labels nor collections.
+    /// The answer as it is sent to a member that knows neither labels nor collections.
     package var withoutLabels: CacheAnswer {
         switch self {
         case .found(var entry):

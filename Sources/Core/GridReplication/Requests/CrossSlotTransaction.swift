@@ -5,8 +5,9 @@ private import GridIdentity
 ///     var next = transaction.begin()
 ///     while case .ask(let requests) = next { next = transaction.receive(perform(requests)) }
 ///
-/// All slots are tried at once. If one is busy, the higher ones are released and that one is waited for; so nobody waits while it holds
-/// a higher slot, and no circle of waiters can form. Locks time out at their primaries, and nothing here has to outlive a crash.
+/// It tries to lock all slots at once. If one is busy, it releases the higher ones and waits for that one. So no transaction
+/// waits while it holds a higher slot, which rules out deadlocks. Locks time out at their primaries, so no state here has to
+/// survive a crash.
 package struct CrossSlotTransaction: Sendable {
     package enum Outcome: Hashable, Sendable {
         /// What came of each step; `nil` when a requirement did not hold and nothing was done.
@@ -91,7 +92,8 @@ package struct CrossSlotTransaction: Sendable {
         for index in parts.indices { parts[index].stepIndices.sort() }
     }
 
-    /// How many of so many keys one request takes; where several are needed, none holds up its primary for long.
+    /// How many keys go into one request; a transaction that needs several uses small ones, so that none blocks its primary for
+    /// long.
     package static func partKeyCount(of keyCount: Int) -> Int {
         keyCount <= SlotTransaction.maximumStepCount ? SlotTransaction.maximumStepCount : 1_024
     }

@@ -39,16 +39,17 @@ package typealias RequestOffer = (KeyRequest, _ key: Span<UInt8>, _ operand: Spa
 
 /// Who may answer a read.
 package enum ReadSource: Hashable, Sendable {
-    /// So many owners, whichever they are.
+    /// Any owners, as many as the level requires.
     case owners(ReadLevel)
     /// The primary, or any owner while that is out of reach.
     case primary
-    /// The primary, as it would see the key for a conditional change: with what it has evicted and another owner has not.
+    /// The primary, as it would see the key for a conditional change: including an entry that it has evicted and another owner
+    /// holds.
     case ordered
 }
 
 extension CacheRequest {
-    /// The request with bytes of its own; it does not say which part of a value is read.
+    /// Makes a request that owns its key and operand; the part of the value to read is not kept.
     package init(_ action: KeyRequest.Action, key: [UInt8], operand: [UInt8]) {
         switch action {
         case .read(.owners(let level), _): self = .read(key: key, level: level)
@@ -61,7 +62,7 @@ extension CacheRequest {
         }
     }
 
-    /// Copies the requests that `feed` hands over.
+    /// Copies the requests that `feed` offers.
     package static func copies(_ feed: (RequestOffer) -> Void) -> [(
         request: CacheRequest, part: ValuePart, ticket: Int
     )] {

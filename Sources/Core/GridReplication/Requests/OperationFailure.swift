@@ -8,7 +8,7 @@ package enum OperationFailure: Error, Hashable, Sendable {
     case timedOut(answered: Int, required: Int, silent: [NodeID])
     /// Too few owners could be reached at all. A write may be applied when they can be reached again.
     case ownersUnreachable(answered: Int, required: Int, unreachable: [NodeID])
-    /// No owner can prove that it has every write up to the bound, because of what these members may have.
+    /// No owner can prove that it has every write up to the bound, because these members may have undelivered writes.
     case stalenessUnproven(holders: [NodeID])
     /// The owners hold only what is older than the write that a read names: it has not reached them, or is lost.
     case outdated
@@ -40,7 +40,7 @@ extension OperationFailure {
         writes ? .timedOut(answered: 0, required: 1, silent: []) : .shuttingDown
     }
 
-    /// Whether a write that failed so may have been applied by an owner.
+    /// Whether a write with this failure may still have been applied by an owner.
     package var leavesWriteInDoubt: Bool {
         switch self {
         case .timedOut: true

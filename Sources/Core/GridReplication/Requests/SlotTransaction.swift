@@ -8,18 +8,18 @@ package import GridVersioning
 /// single changes, one after the other. Keys of several slots may be in it when the node that is asked is the first owner of
 /// all; it never sends such a transaction to another node.
 package struct SlotTransaction: Hashable, Sendable {
-    /// How many steps, or requirements, there may be: others wait meanwhile.
+    /// The limit on steps, and on requirements; it bounds how long a transaction holds up other requests.
     package static let maximumStepCount = 16_384
 
-    /// How many bytes of values one is answered with at most when the answer does not have to fit into a message.
+    /// The limit on the bytes of values in an answer that does not have to fit into a message.
     package static let maximumAnswerByteCount = 512 << 20
 
-    /// What must be so before anything is done.
+    /// A condition on one key that must hold before any step is carried out.
     package struct Requirement: Hashable, Sendable {
         package var key: [UInt8]
         /// The version of the live entry; `nil` when there must not be one.
         package var version: Version?
-        /// Without a version: the stamp that the primary gave the absence of the key, which must have lasted.
+        /// For an absent key, the stamp that the primary gave its absence; the key must have stayed absent since.
         package var absentSince: HybridTimestamp?
 
         package init(key: [UInt8], version: Version?, absentSince: HybridTimestamp? = nil) {
@@ -76,7 +76,7 @@ package struct SlotTransaction: Hashable, Sendable {
         }
     }
 
-    /// Its part in a ``CrossSlotTransaction``.
+    /// What a transaction does with key locks, as a part of a ``CrossSlotTransaction``.
     package struct Locking: Hashable, Sendable {
         /// The numbers are part of the protocol.
         package enum Act: UInt8, Hashable, Sendable {
@@ -86,7 +86,10 @@ package struct SlotTransaction: Hashable, Sendable {
             case wait = 1
             /// Carry out the steps, and keep the locks.
             case use = 2
-            /// Carry out the steps and release the keys; the requirements count only if the locks were lost.
+            /// Carry out the steps and release the keys; the requirements are checked only if the holder lacks a lock.
+            ///
+            /// That is so if one of the ``Locking/keys`` is not locked by the holder. A commit names the empty key to have them
+            /// checked in any case.
             case commit = 3
             /// The steps only name keys.
             case release = 4
@@ -110,7 +113,8 @@ package struct SlotTransaction: Hashable, Sendable {
 
         package var releasesKeys: Bool { act == .commit || act == .release }
 
-        /// Whether no other primary changes anything with this act; a commit says so by naming the empty key last.
+        /// Whether the primary may still decline, because no other primary changes anything; such a commit names the empty key
+        /// last.
         package var mayDecline: Bool { act == .use || act == .commit && keys.last?.isEmpty == true }
     }
 
@@ -143,8 +147,9 @@ package struct SlotTransaction: Hashable, Sendable {
 
     /// Has a sidecar run `script` on `keys`, which are distinct and in one slot.
     ///
-    /// The steps only name the keys, and are answered with what the script has made of them. One more finds its result. Nothing
-    /// is done, as if a requirement did not hold, where the script cannot run.
+    /// The steps only name the keys, and are answered with what the script has made of them. One more step, which reads the first
+    /// key again, is answered with the script's result. A member that cannot run the script does nothing, and answers as if a
+    /// requirement did not hold.
     package init(running script: [UInt8], on keys: [[UInt8]], isReadOnly: Bool) {
         let steps: [Step] = keys.map {
             isReadOnly ? .read(key: $0) : .update(EntryUpdate(key: $0, value: .keep))

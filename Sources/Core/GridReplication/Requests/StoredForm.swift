@@ -37,7 +37,7 @@ package struct StoredForm: Hashable, Sendable {
         return metadata.expiry.map { EntryLabel.end(beginning: bytes.span, expiringAt: $0) }
     }
 
-    /// What a member of wire 1.0 is told.
+    /// The entry as it is sent to a member of wire 1.0.
     package var withoutLabel: StoredForm {
         let plain = metadata.withoutExtensions
         return StoredForm(metadata: plain, bytes: plain.isTombstone ? [] : bytes)
@@ -45,7 +45,7 @@ package struct StoredForm: Hashable, Sendable {
 }
 
 extension EntryMetadata {
-    /// What a member of wire 1.0 is told; of a labelled entry or a collection only that its own copy is outdated.
+    /// The metadata for a member of wire 1.0; a labelled entry or a collection becomes a tombstone that removes older copies.
     var withoutExtensions: EntryMetadata {
         guard !isLabelled, !isCollection else { return .tombstone(version: version.predecessor) }
         return isClaimed ? EntryMetadata(version: version, expiry: expiry, encoding: encoding) : self

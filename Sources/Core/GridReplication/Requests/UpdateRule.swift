@@ -1,6 +1,6 @@
 package import GridCollections
 
-/// An ``EntryUpdate`` without its key and its operand, the bytes that it brings along: those can stay where they were received.
+/// An ``EntryUpdate`` without its key and its operand, so that those bytes can stay in the buffer in which they were received.
 @usableFromInline
 package struct UpdateRule: Hashable, Sendable {
     /// What becomes of the value; see ``EntryUpdate/ValueChange`` and ``ValueEdit``.
@@ -30,7 +30,7 @@ package struct UpdateRule: Hashable, Sendable {
         case none = 0
         /// What is stored begins with a label.
         case given = 1
-        /// The same for a loader, which also sees an entry that its label keeps after the expiry.
+        /// As ``given``, for a loader, which also sees an expired entry that its label keeps in the store.
         case leasing = 2
     }
 
@@ -97,7 +97,7 @@ package struct UpdateRule: Hashable, Sendable {
         }
     }
 
-    /// Whether `answer` is of the kind that this gets, whatever a peer says.
+    /// Whether `answer`, which may come from a peer, is a valid answer to this update.
     package func isAnswered(by answer: CacheAnswer) -> Bool {
         switch answer {
         case .updated(let result): result.isApplied || !isBlind
@@ -106,7 +106,8 @@ package struct UpdateRule: Hashable, Sendable {
         }
     }
 
-    /// Whether it leaves the same whatever the entry is: it is blind, or a delete that only tells whether there was one.
+    /// Whether the result is independent of the current entry: the update is blind, or a delete that reports whether there was
+    /// one.
     package var isUnconditional: Bool {
         labelling != .leasing && (isBlind || action == .delete && condition == .ifPresent && !reportsPrevious)
     }

@@ -3,7 +3,7 @@ package import GridStore
 
 /// A change that makes the new value from the current one, where the update is decided.
 ///
-/// The other owners get the result, or the bytes that differ, and not the edit, so nobody carries it out twice.
+/// The other owners get the result, or the bytes that differ, and not the edit, so no owner applies it twice.
 package enum ValueEdit: Hashable, Sendable {
     /// Add to the integer that the value spells in decimal digits; without a live entry it is 0.
     case add(Int64)
@@ -20,9 +20,9 @@ package enum ValueEdit: Hashable, Sendable {
 
     /// What the caller is told of an edit.
     package enum Outcome: Hashable, Sendable {
-        /// The number that the value spells now; of edits that do not count, how many bytes the value has.
+        /// The new integer after an addition; after other edits, the new length of the value in bytes.
         case number(Int64)
-        /// The number that the value spells now, of an edit that adds decimal numbers.
+        /// The new number after a decimal addition.
         case decimal(DecimalNumber)
         /// What each operation of a ``BitEdit`` returns; `nil` for one that has overflowed and failed.
         case fields([Int64?])
