@@ -2,9 +2,9 @@ import GridDeterminism
 package import GridIdentity
 import GridReplication
 
-/// How the departure of a node stands: it hands over first, serving its users all the while, and then says good-bye.
+/// The progress of a graceful leave: the node hands off its slots while it serves clients, and then announces its departure.
 ///
-///     gathering notices ──► handing over ──► refusing users ──► resigned as primary ──► delivering ──► announced
+///     gathering notices ──► handing off ──► refusing clients ──► resigned as primary ──► delivering ──► announced
 struct Departure: Sendable {
     /// What the node has to do.
     enum Step: Hashable, Sendable {
@@ -26,23 +26,23 @@ struct Departure: Sendable {
         case announced
     }
 
-    /// How often the node looks whether everything is handed over.
+    /// How often the node checks whether everything is handed off.
     private static let interval = Duration.milliseconds(5)
     /// How often it gives notice.
     static let noticeInterval = Duration.milliseconds(500)
     /// How long it waits for the notices of members that leave with it: whatever it hands to them has to move again.
     private static let gatheringTime = Duration.milliseconds(50)
-    /// How long answers may take to the requests of users that were accepted last: whoever hears of the end answers no more.
+    /// How long the last client requests get to finish; a member that has heard of the departure no longer answers them.
     private static let answerTime = Duration.milliseconds(80)
-    /// How long the answers to the last orders of peers may take; writes to the slots of this node wait meanwhile.
+    /// How long the last forwarded requests get to finish after the resignation; writes to this node's slots wait meanwhile.
     private static let resignationTime = Duration.milliseconds(20)
 
-    /// When it announces its departure at the latest, unless its handoff gets on before.
+    /// When it announces its departure at the latest, unless its handoff makes progress before then.
     private(set) var patienceEndsAt: Instant
     /// Whether the node returns at once under its name.
     let isRestart: Bool
     private let patience: Duration
-    /// How far a handoff that gets on may postpone that.
+    /// The latest time to which progress of the handoff can move ``patienceEndsAt``.
     private let latestEnd: Instant
     private var progress: UInt64 = 0
     private var looksAt: Instant
@@ -51,7 +51,7 @@ struct Departure: Sendable {
     /// What the outboxes have to deliver in this phase; what comes later does not count, or steady load would keep the node.
     private var marks: [(outbox: Outbox, mark: UInt64)]?
 
-    /// The `patience` begins anew whenever the handoff gets on, as long as it then ends within the `limit`.
+    /// The timeout `patience` restarts whenever the handoff makes progress, but the leave ends within the `limit`.
     init(at now: Instant, patience: Duration, limit: Duration = .zero, isRestart: Bool = false) {
         self.patience = patience
         self.isRestart = isRestart
@@ -63,7 +63,7 @@ struct Departure: Sendable {
 
     /// When it resigns at the latest; the last eighth is for delivering the writes that it has acknowledged as a primary.
     private var handoffEndsAt: Instant { end(before: min(patience, max(patience / 8, Self.answerTime))) }
-    /// The last quarter is for what users wrote until then.
+    /// When it refuses client requests at the latest; the last quarter is for delivering the writes that it has accepted.
     private var servesUntil: Instant { end(before: patience / 4) }
 
     private func end(before reserve: Duration) -> Instant {
@@ -107,7 +107,8 @@ struct Departure: Sendable {
             phase = .refusing(since: now)
             return .refuseRequests
         case .refusing(let since):
-            // Nobody else orders the changes of its slots before the good-bye, so it goes on while a handoff is unfinished.
+            // No other member is primary of these slots before the announcement, so this node stays primary while a handoff is
+            // unfinished.
             let isHandedOff = undelivered(of: outboxes).isEmpty && answeredBy <= now || handoffEndsAt <= now
             guard !mayWait || since + Self.answerTime <= now && isHandedOff else { return nil }
             guard !mayWait || closeLocks() || now + Self.answerTime >= patienceEndsAt else { return nil }
@@ -142,7 +143,7 @@ struct Departure: Sendable {
     }
 }
 
-/// What an owner did not get of a node that left, because its time was over, or the owner is gone or full.
+/// What a leaving node could not hand off to one owner, because time ran out, or the owner is gone or full.
 package struct UnfinishedHandoff: Hashable, Sendable {
     package let owner: NodeID
     /// Changed keys that had yet to be confirmed.

@@ -23,7 +23,7 @@ package struct MemberSettings: Hashable, Sendable {
     package var readsFromPrimary = false
     package var memoryLimitInBytes = 1 << 30
     package var evictionPolicy = EvictionPolicy.standard
-    /// `nil` for as many as suit the memory limit and the largest value.
+    /// The number of shards; `nil` derives it from the memory limit and the largest value.
     package var shardCount: Int?
     package var maximumValueByteCount = 16 << 20
     /// `nil` compresses nothing.
@@ -35,7 +35,7 @@ package struct MemberSettings: Hashable, Sendable {
 }
 
 extension MemberSettings {
-    /// What the state machines of a member with this identity take; the failure domain is still to be named.
+    /// The configuration of the state machines of a member with this identity; the caller still has to set the zone.
     package func nodeConfiguration(identity: LinkIdentity) -> NodeConfiguration {
         var node = NodeConfiguration(identity: identity)
         node.weight = UInt16(weight)
@@ -52,7 +52,7 @@ extension MemberSettings {
         return node
     }
 
-    /// What the store of a member takes.
+    /// The configuration of a member's store.
     ///
     /// `hashSeed`: the secret of its index.
     package func storeConfiguration(hashSeed: UInt64) -> StoreConfiguration {

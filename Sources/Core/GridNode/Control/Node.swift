@@ -23,29 +23,33 @@ package struct Node: ~Copyable, LinkOwner {
 
     /// Kinds of frames between control planes.
     enum MessageKind {
-        /// The sender's clock and the summary of its lineage, then a message of the membership.
+        /// The sender's clock in 64 bits and the summary of its partition history in 32, then a message of the membership.
         static let membership: UInt8 = 16
-        /// A ``PartitionHistory``, and some ``MissingMembers``.
+        /// A byte that is 1 for an answer and otherwise 0, a ``PartitionHistory``, and some ``MissingMembers``.
+        ///
+        /// The missing members are a count, and for each its identity and when it was lost, in milliseconds (64 bits).
         static let partitionHistory: UInt8 = 17
         /// To the first member: the ``HorizonAgreement/Progress`` of the sender.
         static let progress: UInt8 = 18
-        /// From the first member: a placement and the stamp up to which all writes have arrived by it.
+        /// From the first member: a placement's fingerprint and the horizon under it, in 64 bits each.
         static let horizon: UInt8 = 19
         /// The ``GridStore/FlushFences`` of the sender.
         static let fences: UInt8 = 20
-        /// The sender is handing over in order to leave; a byte follows if it restarts.
+        /// The sender is handing off in order to leave; a byte follows if it restarts.
         static let departure: UInt8 = 21
-        /// Asks, with a placement's fingerprint, whether the receiver has handed over all that it has for the sender.
+        /// Asks, with a placement's fingerprint in 64 bits, whether the receiver has handed off all that it has for the sender.
         static let handoffQuestion: UInt8 = 22
-        /// The same fingerprint, if it has, and then whether it misses a member; otherwise there is no answer.
+        /// The same fingerprint, sent only if the handoff is delivered.
+        ///
+        /// A member that misses another one adds the byte 1, and answers only a peer with the capability for handoff reports.
         static let handoffAnswer: UInt8 = 23
-        /// The selection of keyspace notifications, as a ``GridReplication/StampedSetting``.
+        /// The selection of keyspace notifications, as a ``GridReplication/StampedSetting``: two numbers of 64 bits.
         static let keyEvents: UInt8 = 24
         /// The ``ForgottenMembers``.
         static let forgotten: UInt8 = 25
     }
 
-    /// By when the members that reach each other have heard that one is dead and forgotten.
+    /// The time within which all members that can reach each other hear that a member is forgotten.
     private static let forgettingTime = Duration.seconds(30)
 
     package let configuration: NodeConfiguration
@@ -66,7 +70,7 @@ package struct Node: ~Copyable, LinkOwner {
     private var refusals = SeedRefusals()
     /// The incarnation with which this node last contradicted a rumour about itself.
     private var spokenUpAs: UInt64 = 0
-    /// That of the membership when it was last looked at; capabilities decide who is a guest.
+    /// The membership's capability revision when it was last read; a change can turn a member into a guest.
     private var capabilityRevision: UInt64 = 0
 
     /// Messages that were refused, because the sender's clock is too far ahead.
@@ -118,7 +122,7 @@ package struct Node: ~Copyable, LinkOwner {
         }
     }
 
-    /// Everybody who is known and not forgotten, in the order of their identities.
+    /// All known members that are not forgotten, in the order of their identities.
     package var members: [Member] {
         membership.members.filter { [replica] in !replica.forgotten.contains($0.id) }
     }
@@ -156,7 +160,6 @@ package struct Node: ~Copyable, LinkOwner {
 
     package var membershipStatistics: MembershipStatistics { membership.statistics }
 
-    /// How the membership is at the moment.
     package var membershipCondition: MembershipCondition { membership.condition }
 
     /// How often the node gave up old entries; see ``TombstoneGC``.
@@ -181,11 +184,11 @@ package struct Node: ~Copyable, LinkOwner {
         if membership.isJoined { place(at: now, into: &effects) }
     }
 
-    /// Goes away on purpose: hands what this node owns over to those who own it next, then tells the others.
+    /// Leaves gracefully: hands this node's slots off to their next owners, and then tells the other members.
     ///
-    /// It places the slots as if this node had no weight, and waits until the owners have confirmed everything that
-    /// waits in the outboxes, for `patience` at most, or up to the `limit` while the handoff gets on. Meanwhile it stays the primary of
-    /// its slots, and passes on what peers send; users are refused once the node is about to say good-bye.
+    /// It places the slots as if this node had no weight, and waits until the owners have confirmed everything in the outboxes.
+    /// It waits for `patience` at most, or up to the `limit` while the handoff makes progress. Meanwhile it stays the primary of
+    /// its slots, and passes on what peers send. It refuses client requests shortly before it announces its departure.
     ///
     /// A restart hands off only the slots that have no other owner, so the caller makes sure that the other owners are synced.
     package mutating func leave(
@@ -234,7 +237,7 @@ package struct Node: ~Copyable, LinkOwner {
         }
     }
 
-    /// Has all members give a failed one up for good; see ``ForgottenMembers``.
+    /// Makes all members stop waiting for a failed member; see ``ForgottenMembers``.
     package mutating func forget(memberNamed name: String, at now: Moment, into effects: inout NodeEffects)
         -> Forgetting
     {
@@ -278,7 +281,7 @@ package struct Node: ~Copyable, LinkOwner {
             linkWasLost(lost, at: now, into: &effects)
         }
         perform(at: now, into: &effects)
-        // Who is to take part first waits for nobody.
+        // A node that is not ready yet makes its first placement without waiting for further deaths.
         if schedule.isDue(at: now.instant, in: membership, mayWait: isReady) {
             place(at: now, into: &effects)
         }
@@ -384,9 +387,11 @@ package struct Node: ~Copyable, LinkOwner {
 
     package mutating func linkWasLost(_ lost: LostLink, at now: Moment, into effects: inout NodeEffects) {
         if !isReady { refusals.note(lost) }
-        // Whoever turns this node down lives; silence, and a way that is not found, may be the network's.
+        // A member that refuses the handshake is alive, and a timeout or a missing route may be the network's fault. So only a
+        // reset counts as a sign that the process is gone.
         membership.hintUnreachable(
-            // Where a connection came from, only its maker says.
+            // The address of an accepted connection is only what the peer has claimed, so it has to be one that this node
+            // dialled.
             lost.address, wasRefused: lost.reason == .reset && lost.isDialled, at: now.instant,
             into: &membershipEffects)
         perform(at: now, into: &effects)
@@ -473,7 +478,7 @@ package struct Node: ~Copyable, LinkOwner {
     ) {
         switch change {
         case .replaced(let member, let previous):
-            // When another process has the name, what this one says is heard by nobody any more.
+            // Another process has taken this node's name, so the members ignore this one from now on.
             if previous == id {
                 replica.refuseRequests()
                 replica.primaryState.doubt(nil, at: replica.clock.stamp(at: now.wall))
@@ -500,7 +505,7 @@ package struct Node: ~Copyable, LinkOwner {
 
     private var isHandingOff: Bool { departure?.hasBegunHandoff ?? false }
 
-    /// Lets the slots be placed anew when the changes that come together have come.
+    /// Schedules a placement, with a delay that gathers changes which happen together.
     private mutating func placeSoon(onceMemberIs state: MemberState = .alive, at now: Instant) {
         schedule.membersChanged(to: state, in: membership, at: now)
         replica.isPlacementDue = true
@@ -513,7 +518,7 @@ package struct Node: ~Copyable, LinkOwner {
         guard refusal == nil, let new = placer.place(on: &membership, isLeaving: isHandingOff, at: now)
         else { return }
         tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
-        // A node that leaves has nobody to ask for its users.
+        // No owner remains, so the leaving node has no member to forward client requests to.
         if let departure, new.table.ownerCount == 0 {
             replica.refuseRequests()
             if !departure.isAnnounced {

@@ -4,7 +4,7 @@ package import GridPlacement
 package import GridReplication
 package import GridStore
 
-/// What a node is, apart from its state: all that its state machines need to know.
+/// The settings of a node's state machines.
 package struct NodeConfiguration: Hashable, Sendable {
     package var identity: LinkIdentity
     /// The failure domain; empty when the operator named none.
@@ -19,8 +19,7 @@ package struct NodeConfiguration: Hashable, Sendable {
     package var nearCache = NearCacheSettings()
     /// Whether a read of level `one` is answered by the primary while that can be reached.
     package var readsFromPrimary = false
-    /// How long a new owner goes on asking others about keys that it does not hold, after the last sign of a
-    /// hand-over.
+    /// How long a new owner goes on asking others about keys that it does not hold, after the last sign of a handoff.
     package var settlingTime: Duration = .seconds(10)
 
     /// How often a node looks for entries of slots that it does not own.
@@ -29,26 +28,25 @@ package struct NodeConfiguration: Hashable, Sendable {
     /// How often an owner asks another one whether their copies differ; `nil` for never.
     package var checkInterval: Duration? = standardCheckInterval
 
-    /// How long after a change of ownership an owner may still lack a deletion that another one has: until then deletions are
-    /// remembered in any case.
+    /// How long tombstones are kept after a placement change if some member does not report its checks.
     ///
-    /// That is how long it takes until all slots have been compared of which an owner has evicted something.
+    /// Within that time, every slot with evictions has had its turn in a comparison.
     package var comparingTime: Duration = .seconds(660)
 
-    /// What ``checkInterval`` is unless somebody says otherwise.
+    /// The default of ``checkInterval``.
     package static let standardCheckInterval = Duration.seconds(10)
 
     package init(identity: LinkIdentity) {
         self.identity = identity
         controlLink.maximumPayloadByteCount = 2 << 20
-        // What is said of members is soon out of date; a peer that cannot take it fast must not pile it up.
+        // Gossip is soon out of date, so little of it is buffered for a slow peer.
         controlLink.maximumOutputByteCount = 1 << 20
         controlLink.maximumAnswerByteCount = 1 << 20
     }
 }
 
 extension SharedSettings {
-    /// What of a node's configuration its peers must have, too.
+    /// Collects the settings that all members must share.
     package init(_ placement: PlacementConfiguration, _ store: StoreConfiguration) {
         // Both types limit their values to what fits.
         self.init(

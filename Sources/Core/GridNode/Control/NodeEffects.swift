@@ -19,9 +19,9 @@ package struct NodeEffects: LinkEffects, Sendable {
     package var ownership: Ownership?
     /// The slots whose entries were removed here, because others own them and have them: for observers.
     package var forgottenSlots = SlotSet()
-    /// The slots whose old entries were removed here, because they could not be handed over for too long: for observers.
+    /// The slots whose old entries were removed here, because they could not be handed off for too long: for observers.
     package var overdueSlots = SlotSet()
-    /// What the others do not get, now that this node leaves.
+    /// What this node could not hand off before it left.
     package var unfinishedHandoffs: [UnfinishedHandoff] = []
     /// The outboxes that have something to send; their flushers must be told, after the ownership.
     package var wokenOutboxes: [Outbox] = []
@@ -30,7 +30,7 @@ package struct NodeEffects: LinkEffects, Sendable {
 
     /// Forgets everything, keeping the memory.
     package mutating func removeAll() {
-        // Most events have few effects, and an empty list is not emptied for free.
+        // Most events have few effects, and even emptying an empty array has a cost.
         if !links.isEmpty { links.removeAll(keepingCapacity: true) }
         if !changes.isEmpty { changes.removeAll(keepingCapacity: true) }
         if !lookUps.isEmpty { lookUps.removeAll(keepingCapacity: true) }

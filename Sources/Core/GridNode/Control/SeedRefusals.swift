@@ -19,7 +19,8 @@ package struct SeedRefusal: Hashable, Sendable {
 /// A rollout would take such a node for ready, and replace one member after the other by an empty one.
 struct SeedRefusals: Sendable {
     private static let maximumCount = 16
-    /// So many connections in a row fail for other reasons before a seed counts as gone; one fails with every refusal.
+    /// How many connections in a row must fail for other reasons before a seed counts as gone; each refusal also causes one
+    /// failure.
     private static let failureLimit = 3
 
     private var known: [(refusal: SeedRefusal, failureCount: Int)] = []

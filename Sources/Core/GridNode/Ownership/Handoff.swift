@@ -11,35 +11,35 @@ import GridVersioning
 struct Handoff: Sendable {
     private enum Phase: Hashable, Sendable {
         case idle
-        /// Others may still hand something over.
+        /// This node waits, because other members may still hand slots off to it.
         case settling(until: Instant)
-        /// Some owners were silent when that ended: the way between two members can be blocked for long.
+        /// The wait has ended while some owners were silent; they are asked again later, since a link can be down for long.
         case listening(againAt: Instant)
     }
 
-    /// How long a slot is not sent a second time, after a placement or after its new owner has said that another member is sending.
+    /// How long other former owners delay their handoff of a slot, after a placement or after the new owner has asked them to.
     static let postponement = Duration.seconds(3)
-    /// How long the slots of a member that restarts are not sent to those who stand in for it; less than ``longestSettlingTime``.
+    /// How long the handoff to the interim owners of a restarting member's slots is delayed; less than ``longestSettlingTime``.
     static let restartTime = Duration.seconds(30)
-    /// After how long a node has what it can get.
+    /// How long a node waits at most for silent members before it considers its handoff over.
     private static let longestSettlingTime = Duration.seconds(60)
 
     /// When the node last became an owner, or began to ask others again.
     private(set) var beganAt = Instant.zero
-    /// When the node last had everything that others had for it.
+    /// When the node's latest wait for handoffs ended.
     private(set) var settledAt = HybridTimestamp.zero
 
     private let replica: Replica
     private let configuration: NodeConfiguration
     private var phase = Phase.idle
     private var slotCleanup: SlotCleanup
-    /// Until when a member that leaves may be sending slots.
+    /// Until when the cleanup waits, because a leaving member may be sending slots that this node does not own yet.
     private var straysAreKeptUntil = Instant.zero
     private var rebalance = Rebalance()
     private var hasDiscardedAll = false
     private var poll = HandoffPoll(.none, at: .zero)
     private var rollCall = RollCall(dueAt: .distantFuture)
-    /// The slots that this node owned at any time since nothing was left to be handed over.
+    /// The slots that this node owned at any time since nothing was left to be handed off.
     private var ownedRecently = SlotSet()
     /// The slots that this node leaves to their other owners while it restarts.
     private var omitted = SlotSet()
@@ -67,7 +67,7 @@ struct Handoff: Sendable {
 
     /// Publishes a new ownership, and hands the new owners what they need from this node.
     ///
-    /// One that `hasLeft` hands over no more slots: it is not told of their changes, so what it holds may be outdated.
+    /// A node that `hasLeft` hands off no more slots: it no longer receives their changes, so its copies may be outdated.
     mutating func publish(
         _ new: Ownership, hasLeft: Bool, for restart: Restart? = nil, at now: Moment,
         into effects: inout NodeEffects
@@ -79,7 +79,8 @@ struct Handoff: Sendable {
         let (gained, lost) = (change.gained, old.localSlots.subtracting(new.localSlots))
         let synced = replica.slots.synced(among: .all)
         let wasHandingOff = old.outboxes.contains { $0?.isHandingOff == true }
-        // Of a slot that this node has not dropped, others may still hold what an evicted entry has replaced.
+        // A regained slot that was never dropped keeps its eviction stamp: others may still hold a value that an evicted entry
+        // replaced.
         let kept = ownedRecently.union(replica.slots.drainingSlots)
         for slot in gained where !kept.contains(slot) { replica.store.forgetEvictions(in: slot) }
         let left = change.departed().filter { leavers.contains(old.table.members[Int($0)].id) }
@@ -92,7 +93,8 @@ struct Handoff: Sendable {
         }
         let whole = gained.filter { !change.isHeldElsewhere($0) || PlantedDefect.prematureSettling.isPlanted }
         replica.slots.settle(SlotSet(whole))
-        // Members learn of a death one after the other, and no poll ends the wait while one is dead.
+        // Members learn of a death at different times, so a handoff may be complete before this node has the placement. It has to
+        // count, because no poll ends the wait while a member is dead.
         replica.slots.settle(
             replica.slots.takeReceivedEarly(placedAs: new.table.fingerprint, at: now.instant)
                 .intersection(SlotSet(gained)))
@@ -137,7 +139,7 @@ struct Handoff: Sendable {
         poll = HandoffPoll(new, at: now.instant)
     }
 
-    /// Asks others about what is not held here, until they have had time to hand over what was missed.
+    /// Returns all slots to syncing, so that a miss asks other members until they have had time to send what this node missed.
     mutating func unsettleEverything(at now: Moment) {
         guard replica.ownership.localIndex != nil, replica.ownership.table.members.count > 1 else { return }
         replica.slots.unsettle(.all)
@@ -147,7 +149,7 @@ struct Handoff: Sendable {
         beginSettling(at: now.instant)
     }
 
-    /// Discards all entries; whenever there are other members again, they are asked about everything.
+    /// Discards all entries; all slots return to syncing, now or as soon as there are other members again.
     mutating func beginAnew(at now: Moment, into effects: inout NodeEffects) {
         unsettleEverything(at: now)
         let marks = replica.historyCheck.marks
@@ -162,7 +164,7 @@ struct Handoff: Sendable {
         hasDiscardedAll = true
     }
 
-    /// The members to be asked now whether they have handed everything over; a roll call has just `called` some.
+    /// The members to be asked now whether they have handed everything off; a roll call has just `called` some.
     mutating func membersToAsk(called: [NodeID], at now: Instant) -> [NodeAddress] {
         if poll.dueAt <= now, !isSettling || isSynced { poll.stop() }
         guard poll.dueAt == .distantFuture, !called.isEmpty, !isSynced else { return poll.takeDue(at: now) }
@@ -172,24 +174,27 @@ struct Handoff: Sendable {
         }
     }
 
-    /// Whether this node has nothing more for a member.
+    /// Whether a member has confirmed everything that this node had to hand off to it under that placement.
     func isDelivered(to member: NodeID, placedAs placement: UInt64) -> Bool {
         poll.isDelivered(to: member, placedAs: placement)
     }
 
-    /// A member has nothing more for this node.
+    /// Notes that a member has finished its handoff to this node; all slots are synced once every member has.
     mutating func noteDelivery(by member: NodeID, placedAs placement: UInt64, knowingEverybody: Bool) {
         if poll.noteDelivery(by: member, placedAs: placement, isFinal: knowingEverybody && knowsEverybody) {
             replica.slots.settleEverything()
         }
     }
 
-    /// Whether nobody else can have something to hand over.
+    /// Whether the placement is current and no member or seed is missing, so that no unknown handoff can follow.
     var knowsEverybody: Bool { !replica.isPlacementDue && replica.completeness.absentees.isEmpty }
 
-    /// The other owners, and the predecessors in slots that are syncing, when it is time to look who was heard since ``beganAt``.
+    /// The members that this node must have heard from since ``beganAt``; `nil` unless it is time to check that.
     ///
-    /// Settling waits while anybody hands something over, or is suspected: it may hold something and be silent only for a while.
+    /// They are the other owners of its slots, and the former owners of the slots that are syncing.
+    ///
+    /// The wait goes on while handoff traffic arrives, or while a member is suspected: it may hold entries and be silent only
+    /// briefly.
     mutating func ownersToHear(in membership: borrowing Membership, at now: Instant) -> [NodeID]? {
         if isSettling, phaseEndsAt <= now {
             let isAnySuspected = membership.members.contains { $0.state == .suspect }
@@ -207,13 +212,15 @@ struct Handoff: Sendable {
             ownership.others.filter { isNeeded[Int($0)] || !ownership.slots(sharedWith: $0).isEmpty })
     }
 
-    /// Once nobody hands anything over any more, what is not held here is held nowhere, unless at a `silent` or awaited member.
+    /// Marks the slots as synced once handoff traffic has stopped, except those that a `silent` or awaited member may hold.
     ///
-    /// A node that stays away for a while, or leaves, has use for what it holds, or none for the memory: it `keepsStrays`.
+    /// The cleanup then begins, unless the node `keepsStrays`. A node that is held down expects to get its slots back, and one
+    /// that leaves does not need the memory.
     mutating func settle(despite silent: [NodeID], keepsStrays: Bool, at now: Moment) {
         let nextCall = now.instant + configuration.membership.probeInterval
         if rollCall.note(silent: silent, callingAgainAt: nextCall), !isSynced {
-            // Its data connections come back later than its first sign of life.
+            // A silent member has been heard again. The wait restarts, because its data connections recover later than its
+            // probes.
             replica.slots.expectHandoff(at: now.instant)
             phase = .settling(until: quietAt)
         }
@@ -221,7 +228,8 @@ struct Handoff: Sendable {
         let ownership = replica.ownership
         let awaited = awaitedSlots
         let unheard = slots(heldBy: silent.compactMap(ownership.table.index)).union(awaited)
-        // Who has been asked for a sign of life for long, and is not heard, is asked about each key, and may still hand over.
+        // After a long silence of a member the wait is over, but its slots keep syncing: misses still ask it, and it may still
+        // hand off.
         let isOver =
             !isSettling || unheard.isEmpty
             || now.instant.elapsed(since: max(beganAt, quietAt)) >= Self.longestSettlingTime
@@ -242,13 +250,13 @@ struct Handoff: Sendable {
         }
     }
 
-    /// A member that leaves is sending slots which this node will own only when it has gone.
+    /// Postpones the cleanup, because a leaving member is sending slots that this node will own only when it has gone.
     mutating func keepStrays(until end: Instant) {
         straysAreKeptUntil = end
         if let due = slotCleanup.continuesAt { slotCleanup.begin(at: max(due, end)) }
     }
 
-    /// A node that is about to refuse writes drops the slots of others once they are delivered, and waits for no quiet time.
+    /// Begins the cleanup without waiting for handoff traffic to stop, if the node is so full that it is about to refuse writes.
     mutating func hurryCleanup(at now: Instant) {
         let admission = Admission(of: replica.store)
         guard admission.isSelective, admission.isNearlyFull(.zero), slotCleanup.continuesAt == nil,
@@ -257,7 +265,8 @@ struct Handoff: Sendable {
         slotCleanup.begin(at: max(now + configuration.dataPlane.writeTimeout, straysAreKeptUntil))
     }
 
-    /// Forgets what others own, once they have confirmed everything that this node had for them.
+    /// Advances the cleanup, which drops the slots of other members once those have confirmed everything that this node had for
+    /// them.
     mutating func dispose(through outboxes: [Outbox], at now: Moment, into effects: inout NodeEffects) {
         guard let due = slotCleanup.continuesAt, due <= now.instant else { return }
         if slotCleanup.looksForStrays {
@@ -269,7 +278,8 @@ struct Handoff: Sendable {
         guard !slotCleanup.awaitsHandoff(through: outboxes, at: now.instant) else { return }
         let ownership = replica.ownership
         let suspected = replica.slots.drainingSlots
-        // The offer covers the strays so far; if their note stayed, slots that were dropped would grow overdue.
+        // The offer covers all strays so far. If their flag stayed set, `FormerSlots` would treat slots that were dropped as
+        // overdue.
         if !slotCleanup.hasOffered { _ = replica.slots.takeStrayNote() }
         if let slots = slotCleanup.takeSlotsToOffer(
             from: replica.store, except: ownership.localSlots, at: now)
@@ -322,7 +332,7 @@ struct Handoff: Sendable {
             })
     }
 
-    /// The slots of this node that these members own too, or that only they can hand over.
+    /// The slots of this node that these members own too, or that only they can hand off.
     private func slots(heldBy members: [UInt16]) -> SlotSet {
         guard !members.isEmpty else { return SlotSet() }
         let ownership = replica.ownership
@@ -333,12 +343,16 @@ struct Handoff: Sendable {
         return SlotSet(inherited + members.flatMap(ownership.slots(sharedWith:)))
     }
 
-    /// When nobody will have handed anything over for long enough.
+    /// When the handoff traffic will have been silent for the settling time.
     private var quietAt: Instant { replica.slots.latestHandoffAt + configuration.settlingTime }
 
+    /// Begins the wait for handoffs.
+    ///
+    /// For three settling times the store drops only tombstones that are older than five grace periods: former owners have yet to
+    /// offer what they hold, and a node that started apart from the cluster may bring writes from before the horizon.
     private mutating func beginSettling(at now: Instant) {
         (beganAt, phase) = (now, .settling(until: now + configuration.settlingTime))
-        // Early, so that whoever answers the first call has time to hand over.
+        // The roll call begins early, so that a member which answers the first call still has time to hand off.
         rollCall = RollCall(dueAt: now + configuration.settlingTime / 2)
         replica.awaitOffers(until: now + configuration.settlingTime * 3)
     }

@@ -5,10 +5,11 @@ import GridReplication
 
 /// Finds out which members have sent all that they have for this node.
 ///
-/// The wait for a handoff ends as soon as all have, unless somebody misses a member. Otherwise it ends when nothing has come for long,
-/// but not for the slots of a member that has yet to say so: its link may be too bad for a handoff, and good enough for a sign of life.
+/// The wait for a handoff ends as soon as all members have confirmed that, unless one of them misses a member. Otherwise it ends
+/// after a long silence, but not for the slots of a member that has yet to confirm, because a bad link can carry probes but no
+/// handoff. Members without the capability for handoff reports may never confirm, and are not waited for.
 struct HandoffPoll: Sendable {
-    /// In a larger cluster the members take turns.
+    /// How many members are asked at once; in a larger cluster they take turns.
     private static let membersAtOnce = 64
     /// How long a placement has to stand before anybody is asked.
     private static let delay = Duration.milliseconds(500)
@@ -18,11 +19,11 @@ struct HandoffPoll: Sendable {
     private(set) var dueAt = Instant.distantFuture
 
     private let ownership: Ownership
-    /// For each member what had been put into its outbox when the slots were handed over.
+    /// For each member, the mark of its outbox just after the handoffs were queued.
     private let marks: [UInt64?]
-    /// The members that have not said so while they knew everybody.
+    /// The members that have yet to confirm their delivery at a time when no member was missing.
     private var unconfirmed: [UInt16]
-    /// For each member whether it could say so in any case, and has not.
+    /// For each member, whether it has the capability for handoff reports and has not confirmed its delivery yet.
     private var isAwaited: [Bool]
 
     /// Begins after the handoffs for `ownership` have been put into its outboxes.
@@ -34,7 +35,7 @@ struct HandoffPoll: Sendable {
         if !unconfirmed.isEmpty { dueAt = now + Self.delay }
     }
 
-    /// Where to ask, if it is time.
+    /// The addresses of the members to ask now; empty if the next question is not due.
     mutating func takeDue(at now: Instant) -> [NodeAddress] {
         guard dueAt <= now else { return [] }
         dueAt = now + Self.interval
@@ -65,7 +66,9 @@ struct HandoffPoll: Sendable {
         return ownership.outboxes[index]?.hasDelivered(before: mark) ?? false
     }
 
-    /// A member has said so of this node; returns whether it was the last one, and it `isFinal` for all: nobody misses a member.
+    /// Notes that a member has delivered everything to this node; returns whether all members have now done so.
+    ///
+    /// A confirmation counts towards that only if it `isFinal`, which means that neither side misses a member.
     mutating func noteDelivery(by member: NodeID, placedAs placement: UInt64, isFinal: Bool = true) -> Bool {
         guard placement == ownership.table.fingerprint, let index = ownership.table.index(of: member) else {
             return false

@@ -3,13 +3,13 @@ import GridMembership
 import GridPlacement
 
 extension [Member] {
-    /// Whether all live members leave those without slots who want none; a release that knows no guests gives them some.
+    /// Whether all live members support guests, the members that want no slots; an older release would give a guest slots.
     var admitsGuests: Bool { allSatisfy { !$0.state.isLive || $0.capabilities.contains(.labels) } }
 
     /// What placement needs to know of these members; the `leavers` own nothing any more.
     ///
-    /// Who is on trial owns nothing yet. But when that is more than a third of all, the cluster needs everybody: few
-    /// would have to hold what is meant for many, and the last one would hold nothing.
+    /// A member that is on trial owns nothing yet, unless more than a third of the members are. Otherwise a few members would
+    /// have to hold the data of many, and in the end no member would hold it.
     func ringMembers(without leavers: [NodeID]) -> [RingMember] {
         let admitsGuests = admitsGuests
         let hosts = filter { !(admitsGuests && $0.wantsNoSlots) }

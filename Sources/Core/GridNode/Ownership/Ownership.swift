@@ -9,9 +9,9 @@ import Synchronization
 package final class Ownership: Sendable {
     /// The members that take part, this node included once it has joined, and their slots.
     package let table: PlacementTable
-    /// The same members as all of them place the slots: it names the primaries.
+    /// The table that the other members use too, which names the primaries.
     ///
-    /// It differs from ``table`` while this node leaves, which the others hear of only when it has handed over.
+    /// It differs from ``table`` while this node leaves, which the others hear of only when it has handed off.
     package let ordering: PlacementTable
     /// This node's index in the table; `nil` before it has joined.
     package let localIndex: UInt16?
@@ -26,20 +26,20 @@ package final class Ownership: Sendable {
     package let proximity: Proximity
     /// The slots that this node owns.
     package let localSlots: SlotSet
-    /// When the slots were placed so, on the hybrid clock of this node.
+    /// When this node adopted the placement, on its hybrid clock.
     package let placedAt: HybridTimestamp
     /// How many members that can own slots this node has seen vanish without a graceful leave.
     package let crashCount: Int
-    /// Whether the next one is about to be published, so that nothing may be decided by this one any more.
+    /// Whether the next ownership is about to be published, so that no request may be decided under this one any more.
     let isReplaced = Atomic(false)
     /// Who owned the slots before; by their index in ``table``, as far as they still take part.
     private let former: (table: PlacementTable, indexes: [UInt16?])
-    /// For each member the slots that this node owns, too; made when somebody asks.
+    /// For each member, the slots that it shares with this node; computed on first use.
     private let shared = Locked<[[KeySlot]]?>(nil)
-    /// How the others had placed the slots before this node joined; made when somebody asks.
+    /// The placement that the other members had before this node joined; computed on first use.
     private let tableBeforeJoining = Locked<PlacementTable?>(nil)
 
-    /// Before a node has joined nobody owns anything.
+    /// The empty ownership of a node that has not joined.
     package static let none = Ownership(table: .empty, localIndex: nil, addresses: [], outboxes: [])
 
     /// - Complexity: O(slots).
@@ -70,7 +70,7 @@ package final class Ownership: Sendable {
         localSlots = localIndex.map(table.slots(ownedBy:)) ?? SlotSet()
     }
 
-    /// Has a replica without a control plane go by this ownership as if all handoffs were over; for benchmarks.
+    /// Makes a replica without a control plane use this ownership as if all handoffs were over; for benchmarks.
     package func impose(on replica: Replica) {
         replica.publish(self)
         replica.slots.settleEverything()
@@ -90,7 +90,7 @@ package final class Ownership: Sendable {
         capabilities[Int(member)].contains(.ownsNothing) && table.members[Int(member)].weight == 0
     }
 
-    /// Whether guests have come or gone since `former`, and nothing else has changed.
+    /// Whether this ownership differs from `former` at most in its guests.
     func hasSameHosts(as former: Ownership) -> Bool {
         localIndex != nil && former.localIndex != nil
             && hosts.elementsEqual(former.hosts) { own, other in
@@ -142,7 +142,7 @@ package final class Ownership: Sendable {
         table.index(of: member) != nil || former.table.index(of: member) != nil
     }
 
-    /// Whether this node owned the slot until the latest change, and may have been the only one to hand some of its keys over.
+    /// Whether this node owned the slot until the latest change, and may have been the only one to hand off some of its keys.
     ///
     /// That is so when none of the former owners has stayed, or when owners evict and so hold different keys.
     func hasPassedOn(_ slot: KeySlot, whileEvicting isEvicting: Bool) -> Bool {
@@ -151,10 +151,10 @@ package final class Ownership: Sendable {
         return isEvicting || !formerOwners.contains { table.owns($0, slot) }
     }
 
-    /// The outbox of a member; `nil` for this node and for strangers.
+    /// The outbox of a member; `nil` for this node and for a member that is not in the table.
     func outbox(of member: NodeID) -> Outbox? { table.index(of: member).flatMap { outboxes[Int($0)] } }
 
-    /// Who may hold keys of a slot or have ordered its changes: the other owners, and up to `limit` members besides.
+    /// The members that may hold keys of a slot or have been its primary: the other owners, and up to `limit` further members.
     func respondents(of slot: KeySlot, limit: Int) -> [UInt16] {
         var candidates = Array(ordering.owners(of: slot))
         if former.table.members.isEmpty, table.members.count > limit + 1 {
@@ -212,7 +212,7 @@ package final class Ownership: Sendable {
         }
     }
 
-    /// For each member those of some slots that it owns; none for this node.
+    /// For each member, those of `slots` that it owns; none for this node.
     func shares(of slots: SlotSet) -> [SlotSet] {
         var shares = [SlotSet](repeating: SlotSet(), count: table.members.count)
         for slot in slots.sorted {

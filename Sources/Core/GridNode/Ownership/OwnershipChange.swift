@@ -7,11 +7,11 @@ import GridVersioning
 
 /// What one member has to do when the slots were placed anew.
 ///
-/// Whoever owned a slot hands it over to each new owner. When a member is gone, what it had accepted may have reached
-/// some owners only; so the owners that stay compare the slots of which it was the primary.
+/// The former owners of a slot hand it off to each new owner. When a member has failed, the writes that it accepted may have
+/// reached only some owners. So the owners that stay compare the slots of which it was the primary.
 ///
-/// The slots may be placed once more before those who were to receive a slot have it. So a member goes on handing
-/// over what it owned recently, although it is no owner any more.
+/// The placement may change again before a handoff is complete. So a member goes on handing off the slots that it owned recently,
+/// although it is no longer an owner.
 struct OwnershipChange {
     private let old: Ownership
     private let new: Ownership
@@ -39,7 +39,7 @@ struct OwnershipChange {
         return old.table.owners(of: slot).contains { laterIndexes[Int($0)] != nil }
     }
 
-    /// Some owners of a slot in the old placement as they are known to the new one, and those who own it only there.
+    /// Translates some `owners` of a slot from the old placement to the new one, and adds the slot's new owners.
     func recipients(_ owners: some Collection<UInt16>, in slot: KeySlot) -> [UInt16] {
         let named = owners.compactMap { laterIndexes[Int($0)] }
         return named + newOwners(of: slot).filter { !named.contains($0) }
@@ -53,11 +53,10 @@ struct OwnershipChange {
 
     /// Tells the outboxes what their members need from this node, and returns those to be woken.
     ///
-    /// The first of the former owners who is still there hands a slot over, one in the new owner's zone if there is any. The others look
-    /// afterwards whether they have more; from another zone, or if the node `isLarge`, they wait until `postponedUntil`, and longer
-    /// if the new owner says so.
-    /// A node that leaves may run out of time. So it begins with the slots of which no owner stays.
-    /// No member is sent the rest of a slot that it has lost meanwhile.
+    /// The first former owner that is still a member hands a slot off, unless another one is in the new owner's zone. The other
+    /// former owners compare their copies afterwards. If they are in another zone, or if the node `isLarge`, they wait until
+    /// `postponedUntil`, and longer if the new owner says so. A node that leaves may run out of time, so it begins with the slots
+    /// of which no owner stays. No member is sent the rest of a slot that it has lost meanwhile.
     ///
     /// `ownedRecently`: slots that this node owned before, or of which it was given something before it had joined, and that may
     /// not have reached those who own them. `strays`: slots of which it was given something without owning them; any owner may lack that.
@@ -120,9 +119,9 @@ struct OwnershipChange {
         }
     }
 
-    /// What an owner has missed, a new owner may miss through its handoff.
+    /// Extends the missed changes of each owner to the slot's new owners, since a handoff may bring them its outdated values.
     ///
-    /// For a member that has lost the slot no record is needed.
+    /// It also drops the records of members that have lost the slot.
     func rerouteMissed() {
         for case let missed? in old.outboxes.map({ $0?.missed }) where !missed.slots.isEmpty {
             var shares = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
@@ -181,7 +180,8 @@ struct OwnershipChange {
 
     /// Sends the changes that an owner has yet to confirm to the new owners, too.
     ///
-    /// A new owner may have the older value from another member, and the change may be evicted here before the slot is handed over.
+    /// A new owner may have the older value from another member, and the change may be evicted here before the slot is handed
+    /// off.
     func rerouteChanges() -> [Outbox] {
         var woken: [Outbox] = []
         for case let former? in old.outboxes where !new.hasSameHosts(as: old) {
@@ -196,10 +196,9 @@ struct OwnershipChange {
         return woken
     }
 
-    /// Gives the entries that this node carries to whoever has become their owner, itself included.
+    /// Gives the entries that this node carries to their new owners, which may include this node.
     ///
-    /// Those who owned a slot before send all of it to the new owners, but they may not have received these entries
-    /// yet.
+    /// The former owners send all of a slot to the new owners, but they may not have received these entries yet.
     func rerouteCarried(by replica: Replica, at wall: WallTime) -> [Outbox] {
         var woken: [Outbox] = []
         for (member, outbox) in old.outboxes.enumerated() {

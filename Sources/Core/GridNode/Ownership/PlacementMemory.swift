@@ -8,7 +8,7 @@ package import GridPlacement
 /// where it would make a hundred.
 package final class PlacementMemory: Sendable {
     private let capacity: Int
-    /// The latest last.
+    /// The tables, oldest first.
     private let tables = Locked<[PlacementTable]>([])
 
     /// Makes a memory of up to `capacity` tables.

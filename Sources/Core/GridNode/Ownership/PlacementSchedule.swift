@@ -1,20 +1,20 @@
 package import GridDeterminism
 package import GridMembership
 
-/// When the slots are placed anew: once for all members that change together.
+/// Decides when to recompute the placement, so that members which change together cause only one change.
 ///
-/// Members that fail at the same time are found one after the other, and every placement moves slots. So a death waits for further
-/// ones as long as somebody is about to be declared dead, but no longer than a suspicion can last. Nobody waits for the dead member
-/// itself meanwhile: everything goes the way that it went while the member was suspected.
+/// Members that fail at the same time are detected one after the other, and every placement moves slots. So after a death the
+/// node waits while another member is about to be declared dead, but no longer than a suspicion can last. No request waits for
+/// the dead member meanwhile: requests are routed as they were while it was suspected.
 ///
 /// Source: Suresh et al., "Stable and Consistent Membership at Scale with Rapid" (ATC 2018), "multi-process cut detection". There all
 /// members agree on what changes together; here each one decides by itself.
 package struct PlacementSchedule: Hashable, Sendable {
     /// How long changes are gathered, unless somebody has left.
     private static let gatheringTime = Duration.milliseconds(50)
-    /// How long those are gathered who have left.
+    /// How long changes are gathered after a member has left.
     ///
-    /// They are about to end, and until the slots are placed anew they are asked for keys that others hold by now.
+    /// It is short, because that member is about to exit, and is asked for keys until the placement changes.
     private static let gatheringTimeOfLeavers = Duration.milliseconds(2)
 
     /// When to ask ``isDue(at:in:mayWait:)``, or `nil` when the placement is that of the present members.
@@ -24,9 +24,10 @@ package struct PlacementSchedule: Hashable, Sendable {
 
     package init() {}
 
-    /// Somebody takes part who did not, or the other way round, or takes another part, and is in this state now.
+    /// Schedules a placement, because a member has joined, gone or changed, and is now in `state`.
     ///
-    /// Only a death waits for others for long: who has joined is to get slots, and who has left is not to be asked any more.
+    /// Only a death waits long for further changes: a member that has joined needs its slots, and one that has left must not be
+    /// asked any more.
     package mutating func membersChanged(
         to state: MemberState, in membership: borrowing Membership, at now: Instant
     ) {

@@ -15,7 +15,7 @@ enum Restart: Sendable {
 struct Placer: Sendable {
     private static let maximumAbsenceCount = 1_024
 
-    /// Those of the latest placement.
+    /// The outboxes of the latest placement.
     private(set) var outboxes: [Outbox] = []
     /// The restart that the latest placement is due to.
     private(set) var restart: Restart?
@@ -24,7 +24,7 @@ struct Placer: Sendable {
     private let configuration: NodeConfiguration
     private let placements: PlacementMemory
     private var nextOutboxNumber: UInt32 = 0
-    /// The members that have given notice: it is no use to hand slots to them.
+    /// The members that have given notice of leaving; a node that leaves too hands no slots to them.
     private var leavers: [NodeID] = []
     /// Those of them that restart, and so leave without a handoff; this node can be one.
     private var restarters: [NodeID] = []
@@ -45,14 +45,14 @@ struct Placer: Sendable {
         let strangers = membership.findStrangers().map { address in
             NodeID(name: String(address.description.prefix(255)), epoch: 0)
         }
-        // A guest has accepted nothing that it could come back with.
+        // A guest is never missed, because it has accepted no writes that it could return with.
         let admitsGuests = members.admitsGuests
         replica.completeness.absentees =
             members.filter { $0.state.isDead && !(admitsGuests && $0.wantsNoSlots) }.map(\.id) + strangers
         // A member that has crashed is marked as left, too, when another one takes its address. It has given no notice.
         replica.completeness.noteLeavers(
             members.filter { $0.state == .left && leavers.contains($0.id) }.map(\.id))
-        // A node that others gave up and that stays away for a while owns nothing, and goes on asking the owners.
+        // A node that is held down stays in its own table without slots, so that it can go on forwarding requests to the owners.
         let live = members.filter { $0.state.isLive || ($0.id == own && membership.isHeldDown) }
         leavers.removeAll { leaver in !live.contains { $0.id == leaver } }
         replica.collections.note(
@@ -61,12 +61,12 @@ struct Placer: Sendable {
             membersWithoutFieldExpiry: live.filter { !$0.capabilities.contains(.fieldExpiry) }.map(\.id))
         var ring = live.ringMembers(without: isLeaving || membership.isStandingBack ? [own] : [])
         if isLeaving {
-            // When everybody leaves, the last one to go serves the longest.
+            // If all members are leaving, the ring keeps the others, so that the last one to go can serve until then.
             let staying = live.ringMembers(without: leavers + [own])
             if staying.contains(where: { $0.weight > 0 }) { ring = staying }
         }
         let table = placements.table(of: ring, configuration.placement)
-        // Until it says good-bye, the others take a node that leaves for the primary that it was.
+        // Until this node announces its departure, the other members still consider it the primary of its slots.
         let ordering =
             !isLeaving || membership.isStandingBack
             ? table : placements.table(of: live.ringMembers(without: []), configuration.placement)
@@ -74,7 +74,7 @@ struct Placer: Sendable {
         guard table.fingerprint != old.table.fingerprint || live.map(\.address) != old.addresses else {
             return nil
         }
-        // A guest is of no use before it has met an owner.
+        // A guest cannot serve requests, and so does not become ready, before it has met an owner.
         if old.localIndex == nil, table.ownerCount == 0, membership.local.wantsNoSlots { return nil }
         precondition(live.count == table.members.count, "\(live.count) live, \(table.members.count) placed")
         let (localIndex, formerIndexes) = (table.index(of: own), table.indexes(in: old.table))
@@ -103,7 +103,7 @@ struct Placer: Sendable {
         return new
     }
 
-    /// A member has given notice; returns whether that is news.
+    /// A member has given notice; returns whether this node did not know that yet.
     mutating func noteDeparture(of member: NodeID) -> Bool {
         guard !leavers.contains(member), replica.ownership.table.index(of: member) != nil else {
             return false
@@ -119,7 +119,7 @@ struct Placer: Sendable {
         }
     }
 
-    /// Remembers since when an owner gets nothing any more, because it may come back.
+    /// Remembers when an owner died or left; if it returns, that becomes the `lostAt` of its outbox.
     mutating func noteAbsence(of member: NodeID, at now: Moment) {
         guard replica.ownership.table.index(of: member) != nil else { return }
         absences.removeAll { $0.member.hasSameName(as: member) }
@@ -142,7 +142,7 @@ struct Placer: Sendable {
             ? .ofThisNode : nil
     }
 
-    /// A restart counts, because it costs the same copies.
+    /// How many owners have gone without a graceful leave; a restart counts too, because it costs the same copies.
     private func crashedCount(from old: Ownership, to table: PlacementTable) -> Int {
         old.hosts.count { index in
             let member = old.table.members[Int(index)].id

@@ -4,17 +4,20 @@ import GridPlacement
 import GridStore
 import GridVersioning
 
-/// Tells from the recent placements which changes a copy may have missed; see <doc:StaleCopies>.
+/// Tells from the recent placements which changes a copy may have missed; see <doc:Replication>.
 ///
 /// In a single join or leave every change reaches the new owners by its key. That does not hold when placements overlap, or when a member
 /// returns that was declared dead.
 struct Rebalance: Sendable {
-    /// By when gossip has spread and a change has been replicated, unless there is a fault.
+    /// The time within which gossip spreads and a change is replicated, unless there is a fault.
     static let spreadingTime = Duration.seconds(2)
-    /// By when former owners have dropped the copies that they were given while a member was away.
+    /// The time within which former owners drop the copies that they were given while a member was away.
     private static let cleanupTime = Duration.seconds(60)
 
-    /// A new owner may lack changes from then on that nobody remembers by key; `nil` if it lacks none.
+    /// The stamp after which a new owner may have missed changes that no outbox holds by key; `nil` if it has missed none.
+    ///
+    /// It is zero, which covers all changes, for a minute after a dead member has returned. It is ``beganAt`` if a placement
+    /// change follows another within ``spreadingTime`` or during a handoff, because nodes may then disagree about the new owners.
     private(set) var missedSince: HybridTimestamp?
 
     /// A little before the first of the placements that overlap.

@@ -3,7 +3,8 @@ import GridIdentity
 
 /// Finds the members that this node could not reach for a while after a placement, and the moment when it can again.
 ///
-/// That such a member has handed nothing over says nothing about what it holds: its wait begins only when it is heard.
+/// The silence of such a member does not show that it has nothing to hand off. So the wait for its handoff begins only when it is
+/// heard.
 struct RollCall: Sendable {
     /// When to ask next.
     private(set) var dueAt: Instant
@@ -13,9 +14,9 @@ struct RollCall: Sendable {
 
     init(dueAt: Instant) { self.dueAt = dueAt }
 
-    /// Notes who has not been heard, and is asked again at `next`; returns whether one is back that had missed a call.
+    /// Notes the `silent` members, which are called again at `next`; returns whether one that had missed a call has been heard.
     ///
-    /// Who is silent at the first call may just have had nothing to say.
+    /// Silence at the first call does not count, because the member may just have had nothing to send.
     mutating func note(silent: [NodeID], callingAgainAt next: Instant) -> Bool {
         callCount += 1
         dueAt = silent.isEmpty ? .distantFuture : next

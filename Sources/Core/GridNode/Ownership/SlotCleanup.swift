@@ -3,22 +3,22 @@ import GridIdentity
 import GridReplication
 import GridStore
 
-/// What this node holds of slots that others own now, on its way out.
+/// Drops this node's copies of the slots that other members own now.
 ///
-/// A slot may be forgotten once its owners have everything that this node holds of it. So each slot is offered to them, the
-/// outboxes are marked, and nothing is removed before all of them have delivered what was in them at that moment. Then the
-/// ``Upkeep`` removes them.
+/// A slot may be dropped once its owners have everything that this node holds of it. So this node *offers* each slot to them,
+/// which is a comparison, and marks its outboxes. When they have delivered everything before those marks, the ``Upkeep`` removes
+/// the slots. It cannot wait for empty outboxes, because under load they are never empty.
 ///
-/// Entries of such slots can also come later, from members that place the slots as this one did before; they are passed on,
-/// and looked for again from time to time. A slot that such a member has compared with this node since the offer stays until the
-/// next one: otherwise two members that take each other for the owner would both forget it. So does a slot that all its owners have
-/// refused for lack of memory.
+/// *Strays*, entries of such slots, can also arrive later from members with an outdated placement. This node passes them on, and
+/// looks for them from time to time. A slot that such a member has compared with this node since the offer stays until the next
+/// offer; otherwise two members that each consider the other the owner would both drop it. A slot also stays if all its owners
+/// have refused entries for lack of memory.
 struct SlotCleanup: Sendable {
-    /// How often it is looked whether the owners have everything.
+    /// How often the node checks whether the owners have everything.
     private static let deliveryInterval = Duration.milliseconds(250)
-    /// How long the store is left in peace between two steps towards its digests.
+    /// The pause between two steps of building the store's digests.
     private static let pause = Duration.milliseconds(5)
-    /// How often it is looked whether the slots are gone.
+    /// How often the node checks whether the slots are gone.
     private static let removalInterval = Duration.milliseconds(100)
 
     private struct Delivery: Sendable {
@@ -28,20 +28,20 @@ struct SlotCleanup: Sendable {
 
     private let upkeep: Upkeep
     private var isRemoving = false
-    /// What has to be confirmed first; `nil` before the outboxes were marked.
+    /// The outbox marks that have yet to be delivered; `nil` before the outboxes were marked.
     private var awaited: [Delivery]?
     /// The slots that were offered to their owners; `nil` before that.
     private var slots: SlotSet?
     /// When to go on, or `nil` when there is nothing to do.
     private(set) var continuesAt: Instant?
-    /// Whether all is gone that there was, and there is something to do only if more has come.
+    /// Whether the cleanup is finished, so that it only runs again if strays have arrived.
     private(set) var looksForStrays = false
 
     init(upkeep: Upkeep) { self.upkeep = upkeep }
 
     var hasOffered: Bool { slots != nil }
 
-    /// Begins at `start`: when no change is under way any more that was accepted while other slots were owned.
+    /// Begins at `start`, by which time all writes that were accepted under an earlier placement must have ended.
     mutating func begin(at start: Instant) {
         cancel()
         awaited = nil
@@ -49,7 +49,7 @@ struct SlotCleanup: Sendable {
         continuesAt = start
     }
 
-    /// Looks at `time` whether entries have come that do not belong here.
+    /// Schedules a look for strays at `time`.
     mutating func lookForStrays(at time: Instant) {
         begin(at: time)
         looksForStrays = true
@@ -88,7 +88,7 @@ struct SlotCleanup: Sendable {
         return slots
     }
 
-    /// Whether the owners have confirmed all that was in `outboxes` at the first call; if not, it is looked again later.
+    /// Whether the owners have confirmed all that was in `outboxes` at the first call; if not, the next check is scheduled.
     mutating func isDelivered(by outboxes: [Outbox], at now: Instant) -> Bool {
         guard slots != nil else { return false }
         let marked = awaited ?? outboxes.map { Delivery(outbox: $0, mark: $0.mark) }
@@ -98,7 +98,7 @@ struct SlotCleanup: Sendable {
         return rest.isEmpty
     }
 
-    /// Has the slots removed; when all are gone, it is looked for further ones after `interval`.
+    /// Has the ``Upkeep`` remove the slots; when all are gone, it schedules a look for strays after `interval`.
     mutating func remove(at now: Instant, lookingAgainAfter interval: Duration) {
         if !exchange(&isRemoving, with: true) { upkeep.beginCleanup(of: slots ?? SlotSet()) }
         continuesAt = now + Self.removalInterval

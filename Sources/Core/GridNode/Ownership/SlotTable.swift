@@ -5,7 +5,7 @@ import GridPlacement
 import GridVersioning
 import Synchronization
 
-/// The published ownership, and what this node is to each slot; all threads share it, and read single slots without a lock.
+/// The published ownership, and the state of each slot at this node; all threads share it, and read single slots without a lock.
 ///
 ///     absent ──gained──► syncing ◄──► serving
 ///        ▲                ▲  │           │
@@ -17,13 +17,13 @@ package struct SlotTable: ~Copyable, Sendable {
         case absent
         /// This node owns it, and others may still hold keys that it lacks.
         case syncing
-        /// This node owns it and is settled: a key that is not held here is held nowhere.
+        /// This node owns it and has synced it, so a miss here is final.
         case serving
         /// Others own it, and this node may hold entries of it.
         case draining
     }
 
-    /// How far this node has ever come with the slots that it owned; it only advances.
+    /// The furthest that this node has ever got in syncing its slots; it only advances.
     private enum Progress: UInt8 {
         case none, someSynced, complete
     }
@@ -31,12 +31,12 @@ package struct SlotTable: ~Copyable, Sendable {
     /// The slots that are syncing or serving, while this node answers for them.
     let owned = AtomicSlotSet()
 
-    /// Every change of a state is made within its lock.
+    /// The current ownership; its lock is held for every change of a slot's state.
     private let published = Locked(Ownership.none)
     private let serving = AtomicSlotSet()
     /// The slots in which this node has refused a copy for lack of memory: they stay syncing, so that a miss here is no answer.
     private let incomplete = AtomicSlotSet()
-    /// Those of them that would be serving otherwise.
+    /// The ``incomplete`` slots that would be serving if nothing had been refused.
     private let heldBack = AtomicSlotSet()
     private let draining = AtomicSlotSet()
     /// The slots that this node has lost without dropping its copy, and when the first of them went.
@@ -53,7 +53,7 @@ package struct SlotTable: ~Copyable, Sendable {
 
     var ownership: Ownership { published.withLock { $0 } }
 
-    /// Whether the ownership has no other member, which costs less to ask.
+    /// Whether the ownership has no other member; unlike ``ownership``, it takes no lock.
     package var isAlone: Bool { memberCount.load(ordering: .acquiring) == 1 }
 
     var lifecycle: Lifecycle { stage.load(ordering: .acquiring) }
@@ -79,13 +79,13 @@ package struct SlotTable: ~Copyable, Sendable {
     /// How many slots this node owns and answers for.
     package var ownedCount: Int { owned.count }
 
-    /// How many owned slots this node is settled in: it has received, or refused, what the others held of them.
+    /// How many owned slots are synced: this node has received, or refused, what the others held of them.
     package var syncedCount: Int { serving.count + heldBack.count }
 
     /// In how many slots this node lacks copies that it had no memory for.
     package var incompleteCount: Int { incomplete.count }
 
-    /// Whether a slot is settled, or would be if nothing had been refused; anti-entropy goes on for those.
+    /// Whether a slot is synced, or would be if nothing had been refused; anti-entropy goes on for those.
     func hasReceived(_ slot: KeySlot) -> Bool { serving.contains(slot) || heldBack.contains(slot) }
 
     func isIncomplete(_ slot: KeySlot) -> Bool { incomplete.contains(slot) }
@@ -98,16 +98,16 @@ package struct SlotTable: ~Copyable, Sendable {
         lapsed.withLock { $0.slots.contains(slot) ? $0.since : nil }
     }
 
-    /// Whether this node was ever settled in a slot.
+    /// Whether this node has ever had a synced slot.
     var wasSynced: Bool { progress.load(ordering: .relaxed) != Progress.none.rawValue }
 
     /// Whether this node ever had everything that others held of the slots that it owned.
     package var wasComplete: Bool { progress.load(ordering: .relaxed) == Progress.complete.rawValue }
 
-    /// When a peer last sent whole slots, or tried in vain; tells the control plane that others still hand over.
+    /// When a peer last sent whole slots, even if they were refused; it tells the control plane that a handoff is in progress.
     package var latestHandoffAt: Instant { Instant(nanoseconds: latestHandoff.load(ordering: .relaxed)) }
 
-    /// Whether entries of draining slots may be here that nobody has looked for yet.
+    /// Whether *strays*, entries of slots that this node does not own, may have arrived since the cleanup last looked.
     var holdsStrays: Bool { hasStrays.load(ordering: .relaxed) }
 
     func checkInvariants() {
@@ -136,7 +136,7 @@ package struct SlotTable: ~Copyable, Sendable {
                 incomplete.subtract(lost)
             }
             memberCount.store(new.table.members.count, ordering: .releasing)
-            // Whoever stores what is owned looks up the other owners afterwards, and so waits for those of now.
+            // A writer that finds its slot owned then looks up the other owners under this lock, and so gets the new ownership.
             ownership = new
             if lifecycle.acceptsRequests { owned.formUnion(new.localSlots) }
             draining.subtract(new.localSlots)
@@ -151,21 +151,21 @@ package struct SlotTable: ~Copyable, Sendable {
         }
     }
 
-    /// Settles those of `slots` that this node answers for.
+    /// Marks as synced those of `slots` that this node answers for.
     func settle(_ slots: SlotSet) {
         guard !slots.isEmpty else { return }
         published.withLock { _ in serve(owned.intersection(slots)) }
         reach(.someSynced)
     }
 
-    /// Settles every slot that is owned, apart from `others`; `isOver` tells whether nothing is expected any more.
+    /// Marks every owned slot as synced, except `others`; `isOver` tells whether no further handoff is expected.
     func settleEverything(except others: SlotSet = SlotSet(), isOver: Bool = true) {
         guard lifecycle.acceptsRequests else { return }
         published.withLock { serve($0.localSlots.subtracting(others)) }
         reach(isOver ? .complete : .someSynced)
     }
 
-    /// `slots` have been received completely from a node that was settled in them.
+    /// `slots` have been received completely from a node that had synced them.
     func receivedWhole(_ slots: SlotSet, placedAs placement: UInt64? = nil, at now: Instant) {
         guard !slots.isEmpty else { return }
         expectHandoff(at: now)
@@ -179,7 +179,7 @@ package struct SlotTable: ~Copyable, Sendable {
         if syncedCount == ownedCount { reach(.complete) }
     }
 
-    /// The slots that a member with this placement has completed just before this node made it too.
+    /// Returns the slots whose handoff under this placement was completed shortly before this node adopted it.
     func takeReceivedEarly(placedAs placement: UInt64, at now: Instant) -> SlotSet {
         early.withLock { early in
             let slots = exchange(&early.slots, with: SlotSet())
@@ -188,10 +188,10 @@ package struct SlotTable: ~Copyable, Sendable {
         }
     }
 
-    /// A peer has had something for this node, and more may come.
+    /// Notes handoff traffic from a peer, which prolongs the wait for further handoffs.
     func expectHandoff(at now: Instant) { latestHandoff.max(now.nanoseconds, ordering: .relaxed) }
 
-    /// Others may hold something of these slots that this node lacks.
+    /// Returns slots to syncing, because other members may hold entries that this node lacks.
     func unsettle(_ slots: SlotSet) {
         published.withLock { _ in
             serving.subtract(slots)
@@ -224,7 +224,7 @@ package struct SlotTable: ~Copyable, Sendable {
         if !holdsStrays { hasStrays.store(true, ordering: .relaxed) }
     }
 
-    /// Whether that has happened since the last call.
+    /// Whether ``noteStray(in:)`` was called since the last call.
     func takeStrayNote() -> Bool { hasStrays.exchange(false, ordering: .relaxed) }
 
     /// A member compares a slot that this node does not own, and may give up its own copy for what it finds here.
@@ -232,13 +232,13 @@ package struct SlotTable: ~Copyable, Sendable {
 
     func isReliedOn(_ slot: KeySlot) -> Bool { reliedOn.contains(slot) }
 
-    /// What is held of draining slots is about to be offered to their owners.
+    /// Clears the slots that members rely on, because the draining slots are about to be offered to their owners again.
     func forgetReliance() {
         published.withLock { _ in reliedOn.subtract(.all) }
         early.withLock { $0.slots = SlotSet() }
     }
 
-    /// Nothing is held of these slots.
+    /// Marks slots as absent, because this node holds no entries of them any more.
     func disposed(of slots: SlotSet) {
         published.withLock { _ in draining.subtract(slots) }
         endLapse(of: slots)

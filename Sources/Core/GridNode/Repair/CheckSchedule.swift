@@ -2,17 +2,17 @@ import GridDeterminism
 import GridIdentity
 import GridReplication
 
-/// Whose turn it is to be asked whether its copy differs.
+/// Decides which peers get an anti-entropy check in each round.
 ///
 /// Of two members the one with the lesser identity asks, and the other one only when it knows of gaps or missed changes. In a large cluster a member does not ask everybody in each
 /// round, so the work for a round does not grow with the cluster.
 struct CheckSchedule: Sendable {
     /// How many members are asked in one round.
     static let membersAtOnce = 16
-    /// How long after a change of ownership the next round begins: what is on its way arrives first.
+    /// The delay of the first round after a placement change, which lets writes in flight arrive.
     private static let delayAfterChange = Duration.seconds(1)
 
-    /// `nil` for never.
+    /// The time between rounds; `nil` disables checks.
     private let interval: Duration?
     /// When the next round begins, or `nil` while there is nobody to ask.
     private(set) var nextRoundAt: Instant?
@@ -22,7 +22,7 @@ struct CheckSchedule: Sendable {
         self.interval = interval
     }
 
-    /// Others own slots now: differences may have come up.
+    /// Schedules an early round, because a placement change may have caused differences.
     mutating func ownershipChanged(at now: Instant) {
         nextRoundAt = interval.map { now + min(Self.delayAfterChange, $0) }
     }

@@ -28,6 +28,7 @@ struct RepairResponder: Sendable {
         return (slots, digest)
     }
 
+    /// Answers a check, which is a cutoff time in seconds (32 bits) and the root of the peer's digest (64).
     func serveCheck(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
@@ -35,7 +36,7 @@ struct RepairResponder: Sendable {
         let root = try reader.readUInt64()
         let peer = rpc.links.peer(of: message.link)
         let isPrepared = replica.store.prepareDigests(at: now.wall)
-        // Going on with the digests is the first thing that a check of its own does.
+        // The digests are not ready. Requesting a check makes this node's own scheduler continue to build them.
         if !isPrepared, let outbox = peer.flatMap(replica.ownership.outbox) {
             rpc.effects.wake(outbox, after: outbox.requestCheck())
         }
@@ -90,7 +91,7 @@ struct RepairResponder: Sendable {
                 guard own[slot] == 0 else { return .different }
                 return .versions([], evictedStamp: evictedStamp(of: slot))
             case .symbols where listedCount >= ReplicaComparison.slotsAtOnce, .page where listedCount > 0:
-                // Who asks for more at once is made to ask again.
+                // One message gets only a limited number of listings; this answer makes the peer ask again for the rest.
                 return .different
             case .keys(let slot, let keys):
                 let versions = keys.map { store.metadata(forKey: $0.span, in: slot)?.version }
@@ -109,7 +110,7 @@ struct RepairResponder: Sendable {
         }
     }
 
-    /// Another owner lacks some entries: they go where all changes for it go.
+    /// Queues the entries that another owner has requested in this node's outbox for it.
     func serveRequests(_ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC)
         throws(WireError)
     {
@@ -147,7 +148,7 @@ struct RepairResponder: Sendable {
         }
     }
 
-    /// Who does not know yet that it owns a slot will want everything of it.
+    /// The eviction stamp to report; zero for a slot that this node does not know it owns, so that the handoff sends everything.
     private func evictedStamp(of slot: KeySlot) -> UInt64 {
         replica.owns(slot) ? replica.store.evictedStamp(in: slot) : 0
     }

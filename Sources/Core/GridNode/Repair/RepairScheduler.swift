@@ -23,22 +23,23 @@ struct RepairScheduler: Sendable {
     private struct Comparison: Sendable {
         /// The question that has not been answered.
         var request: PeerRequest.Key?
-        /// Whether the ``Upkeep`` has the answers and ``slots``, to list what this node holds.
+        /// Whether the ``Upkeep`` is comparing the answers with this node's versions; it has taken a copy of ``slots`` for that.
         var isListing = false
         /// The slots that are being compared.
         var slots = ReplicaComparison()
-        /// Those that are compared key by key after the others, the last one first, and when that was decided.
+        /// The slots that are compared key by key after the others, in reverse order, each with the time at which that was
+        /// decided.
         var large: [(keys: KeyComparison, beganAt: WallTime)] = []
         var reason = RepairReason.repair
-        /// What this node lacks of them.
+        /// The requests for entries that this node lacks, until they are sent.
         var lacking: [EntryRequest] = []
         /// The slots that are finished when the other owner has discarded what is doubtful.
         var doubted: [ReplicaComparison.Outcome] = []
-        /// Versions that end before this are left out.
+        /// Entries that expire before this time are not compared.
         var cutoff = WallTime(milliseconds: 0)
-        /// What the latest check is about.
+        /// The shared slots and this node's digest of them, as of the open check.
         var checked: (slots: [KeySlot], digest: SharedDigest)?
-        /// The slots whose veto it cannot end, as of when it was sent.
+        /// The slots whose veto the open check cannot end, because a third owner still lacked changes when it was sent.
         var undelivered = SlotSet()
 
         var isByKey: Bool { slots.isEmpty && !large.isEmpty }
@@ -48,7 +49,7 @@ struct RepairScheduler: Sendable {
     static let maximumVersionCount = 1 << 18
     /// A comparison by key waits while more entries than this have been found and not sent.
     private static let maximumBacklog = 16_384
-    /// When a check finds more slots than this, most of them differ by writes that are on their way, and it is repeated.
+    /// A check that finds more differing slots than this is repeated, because most of them differ only by writes in flight.
     static let maximumCertainCount = 32
     /// How long these writes are given to arrive, beside a round trip.
     private static let recheckDelay = Duration.milliseconds(50)
@@ -59,12 +60,12 @@ struct RepairScheduler: Sendable {
     private var comparison = Comparison()
     /// The slots with evictions that the latest check had compared.
     private var evicted = SlotSet()
-    /// The missed slots that it had compared: the other owner is synced, so one in which it lacks nothing is missed no longer.
+    /// The slots with a veto that the latest check queued; the veto ends if that comparison finds nothing to send.
     private var lastComparisons = SlotSet()
-    /// What a check found that is to be repeated, and when.
+    /// The differing slots of a check that is being repeated, and when they were found.
     private var firstLook: (differing: SlotSet, at: Moment)?
     private var patience = RetransmissionTimeout()
-    /// The store keeps its digests once it has them, and to ask it takes the lock of every shard.
+    /// Caches that the store has digests, because asking it takes the lock of every shard.
     private var hasDigests = false
 
     init(for outbox: Outbox, replica: Replica, configuration: DataPlaneConfiguration) {
@@ -148,7 +149,7 @@ struct RepairScheduler: Sendable {
 
     // MARK: Asking
 
-    /// Takes up the next slots of the outbox; returns whether there are any.
+    /// Begins to compare the next slots of the outbox; returns whether there are any.
     private mutating func takeUpSlots(at now: Moment) -> Bool {
         while let batch = outbox.beginComparison(at: now.instant) {
             comparison.reason = batch.reason
@@ -159,7 +160,7 @@ struct RepairScheduler: Sendable {
             }
             let isHandoff = batch.reason == .handoff
             if isHandoff {
-                // Looked up before the store: another thread may receive the rest of a slot in between.
+                // The sync state is read before the store, because another thread may receive the rest of a slot in between.
                 let synced = replica.slots.synced(among: batch.slots)
                 outbox.noteHandoff(unsynced: batch.slots.subtracting(synced))
             }
@@ -168,7 +169,7 @@ struct RepairScheduler: Sendable {
             let filled = digests.filled(among: batch.slots).union(SlotSet(vetoed))
             outbox.finishComparison(ofEmpty: batch.slots.subtracting(filled), isHandoff: isHandoff)
             guard !filled.isEmpty else { continue }
-            // Whatever has not ended yet counts.
+            // Unlike a repair, this comparison includes entries that are about to expire.
             comparison.cutoff = now.wall
             comparison.slots.begin(
                 comparing: filled, digests: digests, isHandoff: isHandoff, lostAt: outbox.lostAt,
@@ -247,7 +248,7 @@ struct RepairScheduler: Sendable {
         return nil
     }
 
-    /// Has all slots wait again; a comparison by key goes on where it is, or a bad link would never let it reach the end.
+    /// Puts the slots back into the queue; a comparison by key keeps its position, or it would never finish on a bad link.
     private mutating func abandon() {
         guard !comparison.isByKey else { return }
         (comparison, firstLook) = (Comparison(), nil)
@@ -299,7 +300,10 @@ struct RepairScheduler: Sendable {
         _ = outbox.enqueue(lastComparisons, for: .repair)
     }
 
-    /// An owner merges the newer collection into its own; whoever gives the slot up has to send what is to be merged.
+    /// Whether the peer also gets versions older than its own, as it must when this node gives up a slot that may hold
+    /// collections.
+    ///
+    /// Collections merge element by element, so an older version may hold elements that the newer one lacks.
     private static func sendsOlder(in slot: KeySlot, from replica: Replica) -> Bool {
         replica.collections.isUsed && (replica.isLeaving || !replica.owns(slot))
     }
@@ -312,7 +316,7 @@ struct RepairScheduler: Sendable {
         return comparison.large[last].keys.receive(answers[0], at: replica.store, sendsOlder: sendsOlder)
     }
 
-    /// Has the answers about some slots held against what this node has of them.
+    /// Has the ``Upkeep`` compare the answers with this node's versions of the slots.
     private mutating func list(for answers: [SlotAnswer], on plane: Int) {
         let (replica, outbox, asked) = (replica, outbox, comparison.slots)
         let (cutoff, limit) = (comparison.cutoff, configuration.maximumVersionCount)
@@ -347,7 +351,9 @@ struct RepairScheduler: Sendable {
         return outcomes.filter { !$0.difference.isUnknown }
     }
 
-    /// With an owner that cannot compare by key, both send the whole slot; each refuses what it may have evicted.
+    /// Makes both sides send the whole slot, for a peer of 0.3.0 or earlier, which cannot compare by key.
+    ///
+    /// Each side refuses what it may have evicted. If this node has a veto in the slot, the peer evicts all of its copy.
     private func resend(_ slot: KeySlot, at wall: WallTime) -> SlotDifference {
         replica.counters.count(.slotUncompared)
         outbox.pauseComparisons(ComparisonPause(afterResending: slot, at: wall))
@@ -376,7 +382,8 @@ struct RepairScheduler: Sendable {
                 finish(outcome)
             }
             if !outcome.isHandoff { replica.counters.count(.repaired, times: difference.toSend.count) }
-            // Who hands a slot over may find that its new owner has more already, and has no use for it.
+            // In a handoff the new owner may already have more than this node, which has no use for entries of a slot that it has
+            // lost.
             guard difference.toRequest != .nothing, replica.owns(outcome.slot) else { continue }
             replica.counters.count(.repaired, times: difference.toRequest.count)
             comparison.lacking.append(
@@ -397,6 +404,9 @@ struct RepairScheduler: Sendable {
     }
 
     /// Whether this node has regained the slot, and the other owner has evicted something that was written meanwhile.
+    ///
+    /// This node then treats the other owner's eviction stamp as a veto against itself: it evicts its own entries up to that
+    /// stamp whose keys the other owner lacks.
     private func hasLapsed(_ outcome: ReplicaComparison.Outcome) -> Bool {
         guard outcome.difference.withheld != .nothing, replica.owns(outcome.slot) else { return false }
         // Others may have placed the slots a little earlier.
@@ -423,7 +433,7 @@ struct RepairScheduler: Sendable {
         _ slot: KeySlot, isHandoff: Bool, with difference: SlotDifference, isRepaired: Bool
     ) {
         if !isHandoff, isRepaired, lastComparisons.remove(slot) { outbox.forgetMissed(SlotSet([slot])) }
-        // The owner adopts a veto, so that it takes the value from no third one.
+        // The owner adopts the veto as its eviction stamp, so that it does not accept the outdated value from a third member.
         let hasVeto = outbox.missed.veto(in: slot, evictedStamp: vetoes.stamp) != 0
         outbox.finishComparison(
             of: slot, isHandoff: isHandoff, lacking: difference.toSend, mayReplace: difference.mayReplace,

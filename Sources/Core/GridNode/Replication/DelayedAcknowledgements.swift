@@ -10,7 +10,8 @@ struct DelayedAcknowledgements: Sendable {
 
     private var batches: [PeerRequest.Key] = []
 
-    /// Whether the acknowledgement of a batch may wait; the first batch after a pause is likely to be the last, too.
+    /// Whether the acknowledgement of a batch may wait; not for the first batch after a pause, since no other is likely to
+    /// follow.
     static func arePossible(freePlaceCount: Int, sentAt: Instant, at now: Instant) -> Bool {
         freePlaceCount > 2 && sentAt != .zero && now < sentAt + maximumDelay
     }

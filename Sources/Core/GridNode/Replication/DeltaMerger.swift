@@ -14,7 +14,7 @@ struct DeltaMerger {
         let (version, fingerprint) = (metadata.version, replica.fingerprint(of: key))
         guard !metadata.isTombstone, replica.observe(version.timestamp, at: wall) else { return false }
         var isSuperseded = false
-        // What the store refuses here it refuses again as a whole value, and then it is counted.
+        // The error is ignored: the store will refuse the whole value too, and that refusal is counted.
         let outcome = try? replica.store.update(
             forKey: key, fingerprint, at: wall, newValue: Span(), readsValue: false, compresses: false
         ) { held, value in

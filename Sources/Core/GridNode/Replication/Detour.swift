@@ -1,9 +1,9 @@
 import GridDeterminism
 
-/// Whether batches go to an owner straight, or through another member because the straight way failed.
+/// Whether batches go to an owner directly, or through another member because the direct route failed.
 ///
-/// The owner takes part in the cluster, so somebody reaches it. After ``length`` the straight way is tried again. A detour
-/// that fails is not tried again at once, or a member that has just crashed would cause many of them until its death is known.
+/// The owner is still a member, so some other member can reach it. After ``length`` the direct route is tried again. After a
+/// failed detour the sender pauses, or a member that has just crashed would cause many detours until it is declared dead.
 struct Detour: Hashable, Sendable {
     private static let length = Duration.seconds(2)
     private static let pause = Duration.seconds(1)
@@ -15,7 +15,7 @@ struct Detour: Hashable, Sendable {
 
     func isTaken(at now: Instant) -> Bool { now < endsAt }
 
-    /// The owner did not get a batch on the straight way.
+    /// The owner did not get a batch on the direct route.
     mutating func directWayFailed(at now: Instant) {
         if now >= possibleAt { endsAt = now + Self.length }
     }

@@ -8,7 +8,8 @@ import GridVersioning
 struct EntryMerger {
     let replica: Replica
 
-    /// Unless it `refillsEvicted`, a value that may be older than an evicted one is dropped, and the receipt says so.
+    /// Merges one entry; unless it `refillsEvicted`, a value that may be older than an evicted one is dropped, as the receipt
+    /// says.
     func merge(
         key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata, stored: Span<UInt8>,
         refillsEvicted: Bool = false, at wall: WallTime
@@ -20,7 +21,7 @@ struct EntryMerger {
         return admit(key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, at: wall)
     }
 
-    /// The same without noting the key as changed, for an entry of a snapshot.
+    /// Merges an entry without noting its key as changed, as a snapshot restore needs.
     @inline(__always)
     func admit(
         _ key: Span<UInt8>, in slot: KeySlot, _ metadata: EntryMetadata, _ stored: Span<UInt8>,

@@ -13,7 +13,7 @@ final class EntryPace: Sendable {
         (sent: RateLimit(countPerSecond: 0, burst: burst), pulled: RateLimit(countPerSecond: 0, burst: burst))
     )
 
-    /// Until when nothing may be sent, in nanoseconds: every batch asks, and takes no lock for it.
+    /// Until when nothing may be sent, in nanoseconds; it is atomic so that each batch can read it without a lock.
     private let sendsAt = Atomic<UInt64>(0)
 
     func addPlane(entriesPerSecond: Int) {
@@ -31,7 +31,7 @@ final class EntryPace: Sendable {
         sendsAt.max((now + pause).nanoseconds, ordering: .relaxed)
     }
 
-    /// So many entries have come; returns for how long no more are wanted.
+    /// Counts received entries; returns how long the senders have to pause.
     func pause(afterPulling count: Int, at now: Instant) -> Duration? {
         limits.withLock { $0.pulled.pause(afterSpending: count, at: now) }
     }

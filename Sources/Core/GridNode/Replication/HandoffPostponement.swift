@@ -7,7 +7,8 @@ import GridReplication
 ///
 /// A member that has sent its own share would otherwise go on with the slots that a slower one has not come to, and both would send them.
 struct HandoffPostponement: Sendable {
-    /// A shorter handoff is over before the wait would be.
+    /// Members of this node's zone are told to wait only in a handoff that lasts this long; a shorter one ends before their wait
+    /// would.
     private static let longHandoffTime = Duration.seconds(1)
 
     /// Since when slots arrive without a long gap.
@@ -15,7 +16,7 @@ struct HandoffPostponement: Sendable {
     private var latestAt = Instant.zero
     private var dueAt = Instant.zero
 
-    /// Slots have come on a connection; other zones are told at once if that is from this node's own.
+    /// Notes that slots have arrived on a connection; if they come from this node's zone, other zones are told at once to wait.
     mutating func noteSlots(on link: LinkID, at replica: Replica, over rpc: inout PeerRPC, now: Moment) {
         if latestAt + Handoff.postponement < now.instant { beganAt = now.instant }
         latestAt = now.instant

@@ -6,7 +6,7 @@ import GridDeterminism
 /// node or link that cannot keep up with the rate. So batches begin small, and shrink when their round trip exceeds the shortest one.
 /// A large entry exceeds the size of its batch, and counts as the batches that it would fill.
 struct HandoffWindow: Sendable {
-    /// A batch has from one to so many equal parts of its limit.
+    /// The size of a batch changes in steps of its limit divided by this number.
     private static let partCount = 16
     /// The queueing delay above which batches shrink is the shortest round trip, within these bounds.
     ///
@@ -35,10 +35,10 @@ struct HandoffWindow: Sendable {
         unconfirmed.append((batch, byteCount))
     }
 
-    /// Any batch was answered or given up.
+    /// Notes that a batch, with or without slots, was answered or given up.
     mutating func ended(_ batch: PeerRequest.Key) { unconfirmed.removeAll { $0.batch == batch } }
 
-    /// Any batch was confirmed.
+    /// Adapts the batch size to the round trip of a confirmed batch, with or without slots.
     mutating func confirmed(after roundTrip: Duration, at now: Instant) {
         guard now < activeUntil + roundTrip else { return (parts, shortestRoundTrip) = (1, roundTrip) }
         let shortest = min(shortestRoundTrip ?? roundTrip, roundTrip)

@@ -1,15 +1,15 @@
 import GridDeterminism
 
-/// How many batches may be unconfirmed on the way to one peer, and how long a change waits for company.
+/// How many batches may be unconfirmed on the way to one peer, and how long a change waits for others to share its batch.
 ///
 /// A long link needs more in flight to be filled. The additional batches go only while the transport takes them, because requests share
 /// the connection and wait behind them.
 struct LinkWindow {
     private static let maximumBatchCount = 64
 
-    /// One more for each millisecond of the round trip.
+    /// How many batches may be in flight: the configured number, and one more for each millisecond of the round trip.
     let batchCount: Int
-    /// Small batches then spread over the round trip, and leave room in the window of a long link.
+    /// The time between small batches; it grows with the round trip, so that they do not use up the window of a long link.
     let interval: Duration
 
     @inline(__always)

@@ -1,12 +1,12 @@
 import GridDeterminism
 
-/// Lets so many things happen in a second, and those of a `burst` at once after a quiet time.
+/// A token bucket: it allows a number of units per second, and saves up those of a `burst` during a quiet time.
 ///
-/// The "token bucket" of the literature. What costs more than there is may happen all the same, and is paid for later.
+/// A caller may spend more than is saved up. The debt then lengthens the next pause.
 struct RateLimit: Sendable {
-    /// How many things may happen in a second; none if it is zero.
+    /// How many units are allowed per second; zero allows none.
     let countPerSecond: Int
-    /// Nanoseconds that have been saved up, each good for a part of one thing; below zero for what is owed.
+    /// The saved-up allowance, as nanoseconds at the rate; negative for a debt.
     private var credit: Int64
     private let maximumCredit: Int64
     private var updatedAt = Instant.zero
@@ -18,7 +18,7 @@ struct RateLimit: Sendable {
         credit = maximumCredit
     }
 
-    /// How long nothing may happen; `nil` if something may happen now.
+    /// How long the caller has to wait; `nil` if it may proceed now.
     mutating func pause(at now: Instant) -> Duration? {
         guard countPerSecond > 0 else { return .seconds(86_400) }
         let elapsed = min(now.elapsed(since: updatedAt), .seconds(3_600)).wholeNanoseconds
@@ -27,21 +27,21 @@ struct RateLimit: Sendable {
         return credit > 0 ? nil : .nanoseconds(1 - credit)
     }
 
-    /// So many things have happened.
+    /// Uses up `count` units.
     mutating func spend(_ count: Int) {
         let (high, low) = UInt64(count).multipliedFullWidth(by: 1_000_000_000)
         let cost = UInt64(max(1, countPerSecond)).dividingFullWidth((high, low)).quotient
         credit -= Int64(min(cost, 3_600_000_000_000))
     }
 
-    /// So many things have happened just now; returns how long nothing may happen because of that.
+    /// Uses up `count` units at `now`, and returns how long the caller has to wait as a result.
     mutating func pause(afterSpending count: Int, at now: Instant) -> Duration? {
         _ = pause(at: now)
         spend(count)
         return pause(at: now)
     }
 
-    /// Returns whether one more thing may happen now, and counts it.
+    /// Uses up one unit if that is allowed now; returns whether it was.
     mutating func take(at now: Instant) -> Bool {
         guard pause(at: now) == nil else { return false }
         spend(1)

@@ -5,20 +5,21 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Passes entries on that came from a node which places the slots otherwise.
+/// Passes entries on to their owners when the sender has a different placement.
 ///
-/// Such a sender may not know all the owners that this node knows, so it tells them, whether it is an owner itself or
-/// was taken for one. What is news is passed on once by each node; what is not is passed on only by an owner, and only
-/// if the sender is none, for then it may be the only one who knows. Both end, because news is news once and carried
-/// entries are sent once.
+/// Such a sender may not know all the owners that this node knows, so this node sends them the entries, whether or not it is an
+/// owner itself. Any node passes on an entry that is new to it. An entry that it already had is passed on only by an owner, and
+/// only if the sender is no owner, because the other owners may then not have it. Relaying ends, because an entry is new to each
+/// node only once, and a carried entry is sent only once.
 ///
-/// A node that places the slots as this one does may have chosen it before it did. So what reaches one who is no owner is
-/// passed on whoever sent it.
+/// A sender with the same placement may have queued the entry under an earlier one. So a node that does not own the slot passes
+/// entries on from any sender.
 ///
-/// A sender that took this node for an owner, and is one itself, gets its entry back: it need not hold what it only carried.
+/// If this node is no owner but the sender is, the sender gets its entry back, because it may only have carried it without
+/// storing it.
 ///
-/// Entries of whole slots are not passed on, unless they are recent. Whoever holds a slot hands it to each new owner, at the pace of
-/// a handoff, and so does this node with a slot that it does not own.
+/// Entries of a handoff or repair are not passed on unless they are recent. Every member that holds a slot hands it to each new
+/// owner at the pace of a handoff, and this node does the same with a slot that it does not own.
 struct Relay {
     private let sender: NodeID?
     private let ownership: Ownership
@@ -65,7 +66,9 @@ struct Relay {
         }
     }
 
-    /// If the sender is no owner and passes on what another member has stamped, it holds a copy that the next change has to reach, too.
+    /// Makes this primary poll again in a slot when a member that is no owner passes on another member's change.
+    ///
+    /// That sender holds a copy which the next change has to reach too.
     @inline(__always)
     func noteArrival(of version: Version, in slot: KeySlot, at replica: Replica) {
         guard version.origin != senderOrigin, let senderIndex, !ownership.table.owns(senderIndex, slot),
@@ -76,7 +79,7 @@ struct Relay {
 
     /// Puts an entry that was merged into the outboxes of the owners; returns those to be woken.
     ///
-    /// Who is no owner carries the entry: when the slots are placed anew before an owner has it, it goes to the next one.
+    /// If this node is no owner, it queues the entry itself, so that a placement change can redirect it to the next owner.
     func passOn(
         _ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>, isNews: Bool
     ) -> [Outbox] {
@@ -88,7 +91,7 @@ struct Relay {
         return recipients.filter { outbox in
             let admission =
                 form.map { outbox.enqueue(copy, in: slot, carrying: $0, isRepetition: true) } ?? .full
-            // It is held here all the same, so where there is no room for it the key will do.
+            // The entry is in this node's store too, so the key is enough if the outbox has no room to carry it.
             let isFull = admission == .full
             return
                 (isFull
@@ -97,7 +100,7 @@ struct Relay {
         }
     }
 
-    /// The same for a change of a large entry, which is taken from the store when it is sent.
+    /// Passes on a change of a large entry, which is read from the store when it is sent; returns the outboxes to be woken.
     func passOn(_ key: Span<UInt8>, _ version: Version, as delta: PriorVersion, isNews: Bool) -> [Outbox] {
         let slot = KeySlot(of: key)
         return recipients(in: slot, isNews: isNews).filter {

@@ -35,14 +35,16 @@ struct ReplicationReceiver: ~Copyable {
         }
     }
 
-    /// Takes a batch and answers it; `sender` accepted or held its entries.
+    /// Merges a batch, laid out as ``GridReplication/DataKind/replicate`` states, and answers it.
+    ///
+    /// `sender` is the member that accepted or held its entries.
     mutating func serveBatch(
         _ message: PeerMessage, _ reader: inout WireReader, from sender: NodeID?, over rpc: inout PeerRPC,
         at now: Moment
     ) throws(WireError) {
         let isClockAcceptable = message.isClockAcceptable
         let placement = try reader.readUInt64()
-        // As published: a plane that has not been told yet would pass entries on to those who were owners.
+        // The published ownership is used, because this plane's own may be outdated and name former owners.
         let relay = Relay(from: sender, placedBy: placement, replica.ownership)
         var relayed: [Outbox] = []
         var receipt = isClockAcceptable ? ReplicationReceipt.merged : .clockTooFarAhead
@@ -78,7 +80,7 @@ struct ReplicationReceiver: ~Copyable {
             relay.noteArrival(of: metadata.version, in: slot, at: replica)
             var (isRelayed, isPatch) = (relay.isNeeded(for: slot), false)
             if isRelayed, metadata.isCollection, CollectionExtent.isPatch(stored) {
-                // One from an owner only keeps the copy of a former owner current.
+                // A patch from an owner is not passed on: it only keeps the copy of a former owner current.
                 (isRelayed, isPatch) = (!relay.comesFromOwner(of: slot), true)
             }
             let held =
@@ -87,7 +89,8 @@ struct ReplicationReceiver: ~Copyable {
             if _slowPath(replica.changedKeys.isRecording),
                 !replica.changedKeys.isRecent(metadata.version.timestamp)
             {
-                // What precedes the slots of a handoff or a repair is a write, however old its stamp is.
+                // The entries before those of a handoff or repair are writes, so they count as changed keys however old their
+                // stamps are.
                 if slotStart == nil { slotStart = WireReader.firstSlotEntry(inBatch: entries) }
                 if let slotStart, position < slotStart { replica.changedKeys.note(key) }
             }
@@ -96,7 +99,7 @@ struct ReplicationReceiver: ~Copyable {
             switch outcome {
             case .merged: break
             case .lacksBase: return missing.append(Self.refusal(of: key, at: replica))
-            // It is passed on like any other.
+            // An entry that was dropped for the eviction stamp is still passed on.
             case .evicted: (outcome, hasDropped) = (.merged, true)
             case .refusedEntries, .clockTooFarAhead, .unreachable, .tooOld:
                 if outcome.rawValue > receipt.rawValue { receipt = outcome }
@@ -122,13 +125,14 @@ struct ReplicationReceiver: ~Copyable {
                 if slotStart == nil { slotStart = WireReader.firstSlotEntry(inBatch: entries) }
                 if let slotStart, position >= slotStart { return }
             }
-            // What is not kept would be news every time that it comes by, so only its age ends its way.
+            // An entry that this node does not store would look new each time it arrives, so only its age stops the relaying.
             let isKept = replica.store.metadata(forKey: key, in: slot) != nil
             guard isKept || now.wall < metadata.version.timestamp.wall + relayLimit else { return }
             let isNews = held.map { $0 < metadata.version } ?? true
             guard isPatch || isKept && stored.count > CollectionExtent.briefByteCount
             else { return relayed += relay.passOn(key, metadata, stored, isNews: isNews) }
-            // The owners mostly have a large entry already, so they are offered no more than what has changed here.
+            // The owners usually have a large entry already, so they get only its version or its delta, and ask for the rest if
+            // they lack it.
             let base = isPatch || !isNews ? held ?? metadata.version : metadata.version
             let delta = PriorVersion(
                 metadata.isCollection ? base : metadata.version, isOfCollection: metadata.isCollection)
@@ -136,7 +140,8 @@ struct ReplicationReceiver: ~Copyable {
         }
         if hasDropped, receipt == .merged { receipt = .evicted }
         if !missing.isEmpty {
-            // Without names all of the batch is sent again; names would tell the sender that the other entries are held.
+            // Naming keys would tell the sender that all other entries are held. After a refusal none are named, so it sends the
+            // whole batch again.
             missing =
                 receipt != .merged
                 ? [] : missing + references.map { Self.refusal(of: $0.key.span, at: replica) }
@@ -146,7 +151,7 @@ struct ReplicationReceiver: ~Copyable {
 
         let remarks = try reader.readBatchRemarks(batchByteCount: byteCount)
         replica.ownership.suspect(remarks.gaps)
-        // What a repair brings, a third owner may lack, too, and the sender may evict it before they compare.
+        // A third owner may also lack what a repair has brought, and the sender may evict it before those two compare.
         if remarks.slotByteCount > 0 { replica.ownership.suspect(SlotSet(late)) }
         let pause =
             remarks.slotByteCount > 0
@@ -181,7 +186,7 @@ struct ReplicationReceiver: ~Copyable {
             replica.entryPace.pause(afterPulling: entryCount, at: now) ?? .zero)
     }
 
-    /// From now on this node refuses what the sender would have made it discard, whoever offers it.
+    /// Raises the slot's eviction stamp to the sender's veto, so that this node refuses the vetoed values from any member.
     private func adopt(_ veto: SlotStamp, sentAt clock: HybridTimestamp) {
         replica.store.adoptEvictions(upTo: min(HybridTimestamp(packed: veto.stamp), clock), in: veto.slot)
         if !replica.owns(veto.slot) { replica.slots.noteStray(in: veto.slot) }
@@ -285,13 +290,13 @@ struct ReplicationReceiver: ~Copyable {
             $0.write((isUnknown ? .merged : answer.receipt).rawValue)
             $0.write(ownerMark: answer.isOwner)
             guard !answer.missing.isEmpty else { return $0.write(pause: answer.pause) }
-            // What follows needs a pause in front of it.
+            // The list of keys follows the pause field, which is left out if it is zero.
             $0.write(pause: max(answer.pause, .nanoseconds(1)))
             $0.write(answer.missing)
         }
     }
 
-    /// Reads what an owner has answered to a batch.
+    /// Reads an owner's answer to a batch, laid out as ``GridReplication/DataKind/replicated`` states.
     func readAnswer(_ reader: inout WireReader) throws(WireError) -> BatchAnswer {
         BatchAnswer(
             receipt: ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries,
@@ -303,9 +308,9 @@ struct ReplicationReceiver: ~Copyable {
 /// What has become of a batch.
 struct BatchAnswer: Hashable, Sendable {
     var receipt: ReplicationReceipt
-    /// Whether its receiver takes itself for an owner of all entries.
+    /// Whether its receiver considers itself an owner of all entries.
     var isOwner = true
-    /// After how long further slots are wanted.
+    /// How long the sender is to wait before it sends further slots.
     var pause = Duration.zero
     /// The only keys that have to be sent again, if the receiver names them.
     var missing: [RefusedDelta] = []

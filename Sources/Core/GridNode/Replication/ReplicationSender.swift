@@ -13,7 +13,7 @@ import GridWire
 /// A batch for an owner that this node does not reach goes through another member, which keeps nothing. So each batch stays in
 /// its outbox until the owner has confirmed it, whichever way it took.
 struct ReplicationSender: ~Copyable {
-    /// How sending what waits in one outbox stands.
+    /// The sending state of one outbox.
     private struct Flush: Sendable {
         let outbox: Outbox
         var repair: RepairScheduler
@@ -28,7 +28,7 @@ struct ReplicationSender: ~Copyable {
         var dueAt = Instant.distantFuture
         /// Until when nothing is sent, because the owner refuses this node's stamps.
         var pausedUntil = Instant.zero
-        /// For when the owner has called for the next batch of slots.
+        /// The earliest time at which the owner wants the next batch of slots.
         var slotsAreWantedAt = Instant.zero
         var detour = Detour()
         var patience = RetransmissionTimeout()
@@ -36,7 +36,7 @@ struct ReplicationSender: ~Copyable {
         var delayed = DelayedAcknowledgements()
         /// The slots whose changes the owner gets through a gateway; `nil` until it is needed.
         var referencedSlots: SlotSet?
-        /// Until when it is sent everything directly, because it has lacked something.
+        /// Until when the owner gets whole changes from this node and not through a gateway, because a batch has failed.
         var directUntil = Instant.zero
 
         var inFlightCount: Int { inFlight.count }
@@ -54,15 +54,15 @@ struct ReplicationSender: ~Copyable {
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
     private var flushes: [Flush] = []
-    /// Those of their outboxes, ascending: apart, because a search looks at nothing else.
+    /// The numbers of the outboxes in ``flushes``, ascending; a separate array keeps the binary search compact.
     private var numbers: [UInt32] = []
-    /// Kept for its memory.
+    /// A buffer that is reused for each batch.
     private var spareBatch = WireWriter()
-    /// Outboxes by their number.
+    /// When each outbox, named by its number, is due to be flushed.
     private var timetable = Timetable<UInt32>()
     /// The pace at which this plane sends slots and hints.
     private var handoffBytes: RateLimit
-    /// The one that this plane was told of.
+    /// The latest ownership that this plane was told of; the published one may be newer.
     private var ownership = Ownership.none
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
@@ -85,7 +85,7 @@ struct ReplicationSender: ~Copyable {
         numbers = flushes.map(\.outbox.number)
     }
 
-    /// Something waits in an outbox: it goes at once if nothing was sent lately, and otherwise waits for company.
+    /// Flushes an outbox at once if nothing was sent lately or a batch is full, and otherwise after the batch window.
     mutating func wake(_ outbox: Outbox, over rpc: inout PeerRPC, at now: Moment) {
         guard let index = index(of: outbox) ?? add(outbox) else { return }
         let interval = rpc.window(to: outbox.address).interval
@@ -98,7 +98,7 @@ struct ReplicationSender: ~Copyable {
         rpc.flush()
     }
 
-    /// Looks after the outbox that is due first; an earlier deadline may have taken the place of this one.
+    /// Flushes the outbox that is due first, unless that deadline has been superseded.
     mutating func flushNext(over rpc: inout PeerRPC, at now: Moment) {
         guard let number = timetable.takeDue(at: now.instant),
             let index = index(ofNumber: number), flushes[index].dueAt <= now.instant
@@ -142,7 +142,7 @@ struct ReplicationSender: ~Copyable {
             flushes[index].ended(batch)
             flush(index, over: &rpc, at: now)
         case .clockTooFarAhead, .tooOld:
-            // Until it is welcome there is no hurry.
+            // The owner would refuse a prompt retry too.
             if let index { flushes[index].pausedUntil = now.instant + configuration.clockRetryDelay }
             putBack(batch, of: outbox, over: &rpc, at: now)
         case .unreachable:
@@ -150,7 +150,7 @@ struct ReplicationSender: ~Copyable {
         }
     }
 
-    /// A batch may be lost: what it held waits again, and takes another way.
+    /// Queues the content of a batch again that may be lost, and changes the route for the next batches.
     mutating func fail(
         _ batch: PeerRequest.Key, of outbox: Outbox, isIndirect: Bool, over rpc: inout PeerRPC, at now: Moment
     ) {
@@ -178,7 +178,7 @@ struct ReplicationSender: ~Copyable {
         flush(index, over: &rpc, at: now)
     }
 
-    /// It is known what follows from the answers of an owner.
+    /// Takes the differences that the ``Upkeep`` has computed from an owner's answers.
     mutating func receive(
         _ outcomes: [ReplicaComparison.Outcome], rest: ReplicaComparison, of outbox: Outbox,
         over rpc: inout PeerRPC, at now: Moment
@@ -188,7 +188,7 @@ struct ReplicationSender: ~Copyable {
         flush(index, over: &rpc, at: now)
     }
 
-    /// The time for a request is over; returns whether it gets more, being a batch in a long queue whose head is being confirmed.
+    /// Extends the timeout of a batch while the owner keeps confirming earlier ones; returns whether it did.
     func waitsLonger(for request: PeerRequest.Key, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         guard let pending = rpc[request], case .batch(let outbox, false) = pending.purpose,
             let index = index(of: outbox)
@@ -226,7 +226,7 @@ struct ReplicationSender: ~Copyable {
 
     // MARK: Steps
 
-    /// `nil` when the outbox belongs to nobody any more.
+    /// The index of an outbox in ``flushes``; `nil` if it is not there, as after its member has gone.
     private func index(of outbox: Outbox) -> Int? {
         index(ofNumber: outbox.number).flatMap { flushes[$0].outbox === outbox ? $0 : nil }
     }
@@ -245,7 +245,7 @@ struct ReplicationSender: ~Copyable {
         return lower
     }
 
-    /// Begins to flush an outbox, unless it belongs to nobody any more.
+    /// Begins to flush an outbox, unless it is no longer a part of the published ownership.
     @inline(never)
     private mutating func add(_ outbox: Outbox) -> Int? {
         // The published ownership may be newer than the one that this plane was told of.
@@ -287,7 +287,7 @@ struct ReplicationSender: ~Copyable {
             let mustHintsWait = flushes[index].hintCount > 0 && handoffBytes.pause(at: now.instant) != nil
             if mustHintsWait || outbox.holdsOnlySlots && !maySendSlots(at: index, in: window, at: now.instant)
             {
-                // Looked at again soon, because single changes do not wait for slots.
+                // The sender looks again soon, because changed keys may arrive, and they must not wait for the pace of slots.
                 return schedule(index, after: configuration.batchWindow, at: now)
             }
             guard let isSent = sendBatch(at: index, in: window, over: &rpc, at: now) else {
@@ -308,7 +308,7 @@ struct ReplicationSender: ~Copyable {
         }
     }
 
-    /// An empty recall follows the news on its connection, so its answer shows that the news has been applied.
+    /// An empty recall follows the invalidations on their connection, so its answer shows that they have been applied.
     private func askForAcknowledgement(
         of message: InvalidationMessage, _ outbox: Outbox, over rpc: inout PeerRPC, at now: Moment
     ) {

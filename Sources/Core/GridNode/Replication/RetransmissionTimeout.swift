@@ -2,14 +2,14 @@ import GridDeterminism
 
 /// How long a batch may stay unconfirmed, or a question about slots unanswered, before it counts as lost.
 ///
-/// A connection can be dead for a while before anybody knows, and what was sent on it would wait for that. So the time follows
-/// the answers, as for segments of TCP (RFC 6298): several times as long as the owner has taken lately, twice as long after each
+/// A connection can be dead for a while before either side notices, and what was sent on it would wait that long. So the timeout
+/// adapts to the answers, as in TCP (RFC 6298): it is four times as long as the owner has taken lately. It doubles after each
 /// batch that counted as lost, or a slow connection would carry the same entries again and again.
 struct RetransmissionTimeout: Hashable, Sendable {
     private static let shortest = Duration.seconds(1)
     private static let factor = 4
 
-    /// The longest of the last confirmations, of which older ones count less.
+    /// The longest recent round trip; it decays with each confirmation.
     private var confirmationTime = Duration.zero
 
     func timeout(atMost longest: Duration) -> Duration {

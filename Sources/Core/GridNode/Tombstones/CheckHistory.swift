@@ -20,7 +20,7 @@ struct CheckHistory: Sendable {
     private var peers: [Peer] = []
     private var placedAt = HybridTimestamp.zero
 
-    /// Returns since when two checks with each of them count.
+    /// Returns the time since which this node has completed two checks with each of those members.
     mutating func review(_ ownership: Ownership, of replica: Replica, at wall: WallTime) -> WallTime {
         let now = replica.clock.stamp(at: wall)
         let sharing = ownership.others.filter { !ownership.slots(sharedWith: $0).isEmpty }
@@ -30,7 +30,7 @@ struct CheckHistory: Sendable {
             }
             .map { Peer(outbox: $0) }
         }
-        // The other member of a pair asks only for what it suspects.
+        // Of two members, the later one in the placement sends checks only when it suspects slots or knows of missed changes.
         for case let outbox? in sharing.map({ ownership.outboxes[Int($0)] })
         where outbox.needsCheck && !peers.contains(where: { $0.outbox === outbox }) {
             peers.append(Peer(outbox: outbox))

@@ -6,8 +6,12 @@ import Synchronization
 
 /// The failed processes that an operator has given up for good, so that no tombstone is kept for them; all threads share it.
 ///
-/// Such a process may hold values whose deletions are forgotten. So it is given no slots, and nothing that it sends is taken. If it hears
-/// of that, it discards its entries and goes on under a new epoch.
+/// Such a process may hold values whose tombstones are gone. So members give it no slots, and ignore its data messages. If it
+/// finds itself on the list, it discards its entries and continues under a new epoch.
+///
+/// A node does the same if it learns of a forgotten member more than 30 s late while that member is in its own placement, because
+/// the two have been on the same side of a partition. A horizon needs the report of every live member, so all have the list
+/// before a tombstone is dropped.
 final class ForgottenMembers: Sendable {
     struct Loss: Sendable {
         let member: NodeID
@@ -18,7 +22,7 @@ final class ForgottenMembers: Sendable {
 
     private static let capacity = 1_024
 
-    /// By then the ``PartitionHistory`` keeps the old entries of such a process out.
+    /// How long a process stays on the list; after that, the ``PartitionHistory`` keeps its old entries out.
     private let memory: Duration
     private let losses = Locked<[Loss]>([])
     private let revisions = Atomic<UInt64>(0)
@@ -34,7 +38,7 @@ final class ForgottenMembers: Sendable {
         return losses.withLock { $0.contains { $0.member == member } }
     }
 
-    /// Adds what is neither known nor outdated at `wall`, and returns that.
+    /// Adds the losses that are new and have not expired at `wall`, and returns them.
     func add(_ heard: [Loss], at wall: WallTime) -> [Loss] {
         losses.withLock { losses in
             let added = heard.filter { loss in
@@ -46,6 +50,10 @@ final class ForgottenMembers: Sendable {
         }
     }
 
+    /// Writes the content of a message of kind 25.
+    ///
+    /// It has a count, and for each process its identity, when it was forgotten in milliseconds (64 bits), a count, and the
+    /// identities of the members that were missing then.
     func write(into writer: inout WireWriter) {
         let losses = losses.withLock { $0 }
         writer.writeCount(losses.count)
@@ -71,7 +79,7 @@ final class ForgottenMembers: Sendable {
     }
 }
 
-/// What has become of an operator's wish to forget a member.
+/// The result of an operator's request to forget a member.
 package enum Forgetting: Hashable, Sendable {
     case done
     /// No member of that name has failed, as far as this node knows.

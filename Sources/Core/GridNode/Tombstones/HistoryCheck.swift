@@ -3,10 +3,11 @@ import GridDeterminism
 import GridVersioning
 private import Synchronization
 
-/// From whom old entries are taken: what the data planes need to know of a node's ``PartitionHistory``.
+/// Decides from which members this node accepts old entries; it is the part of the ``PartitionHistory`` that data planes share.
 ///
-/// An old entry may have been deleted so long ago that nobody remembers. So it travels with the recent marks of its sender, and is
-/// refused unless the receiver has one of them, too. No order of messages and no delay can get it past that.
+/// An old entry may have been deleted so long ago that its tombstone is gone. So it travels with the recent marks of its sender,
+/// and the receiver refuses it unless it shares one of them. Unlike a time window, this check holds however messages are delayed
+/// or reordered.
 final class HistoryCheck: Sendable {
     /// How long a generation lasts.
     let period: Duration
@@ -36,20 +37,20 @@ final class HistoryCheck: Sendable {
 
     /// Whether old entries are taken that come with these marks.
     ///
-    /// A single write has none, because it is new; one that has grown old on its way is refused.
+    /// A direct write carries no marks, because it is new; one that has become old in transit is refused.
     func trusts(_ marks: [PartitionHistory.Mark]) -> Bool {
         recentMarks.withLock { own in
             marks.isEmpty ? own.isEmpty : marks.contains { $0 != 0 && own.contains($0) }
         }
     }
 
-    /// Another number whenever the node begins to give up its old entries, and when it is done; odd in between.
+    /// A counter that increases when the node begins to discard its old entries, and again when it is done; it is odd in between.
     var revision: UInt32 { revisions.load(ordering: .acquiring) }
 
-    /// Whether old entries may still be passed on that were looked at as of `revision`.
+    /// Whether old entries that were read at `revision` may still be sent, because no discarding has run since.
     func isCurrent(_ revision: UInt32) -> Bool { revision == self.revision && revision.isMultiple(of: 2) }
 
-    /// Lets nothing old come or go while `giveUp` runs, and until ``marks`` are set again.
+    /// Keeps old entries from being sent or accepted while `giveUp` runs, and until ``marks`` are set again.
     func suspend(during giveUp: () -> Void) {
         // No generation has this mark.
         marks = [0]

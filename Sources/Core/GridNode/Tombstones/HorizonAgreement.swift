@@ -6,18 +6,21 @@ import GridWire
 
 /// Finds out with the other members up to which stamp every write has reached all of its owners.
 ///
-/// Nothing older than what was written up to then can come from anywhere any more, so deletions up to it need not be remembered.
-/// In each round a member tells the first one of the placement how far its own writes have got, and hears the least of all
-/// in return: two small messages, however many members there are.
+/// No write from before that stamp, the *horizon*, can arrive any more, so tombstones up to it can be dropped. In each round a
+/// member reports to the first member of the placement up to when its own writes are delivered, and gets the minimum of all
+/// reports in return. That takes two small messages per member, whatever the size of the cluster.
 ///
-/// A value may have been read just before it was deleted, and come to an owner as a repair a moment later. So what was heard
-/// counts one round later.
+/// A read may fetch a value just before its delete, and send it to an owner as a read repair a moment later. So a node applies a
+/// horizon one round after it has received it.
 struct HorizonAgreement: Sendable {
-    /// How far the writes have got that one member accepted.
+    /// One member's report of up to when its writes are delivered.
+    ///
+    /// In a message of kind 18, the four fields have 64 bits each, in the order of their declaration. The last one is in
+    /// milliseconds, and optional.
     struct Progress: Hashable, Sendable {
         /// The fingerprint of the placement by which their owners were chosen.
         var placement: UInt64
-        /// When the member placed the slots so: what it sent before may have gone to others.
+        /// When the member adopted that placement; earlier writes may have gone to other owners.
         var placedAt: HybridTimestamp
         /// Every write up to this stamp has reached all owners.
         var delivered: HybridTimestamp
@@ -27,18 +30,19 @@ struct HorizonAgreement: Sendable {
 
     /// How long a round takes in a small cluster.
     private static let interval = Duration.seconds(5)
-    /// For every so many members it takes once as long again, so that the first one is not kept busy.
+    /// A round takes one more ``interval`` for every this many members, which limits the load on the first member.
     private static let membersForInterval = 64
 
     /// How long before its answer a check may have been made.
     static let checkMargin = Duration.seconds(5)
 
-    /// How long after the latest placement a member is taken to have compared its copies, if it does not say so; in a cluster in
-    /// which one round asks all members.
+    /// How long after the latest placement a member that does not report its checks is assumed to have compared its copies.
+    ///
+    /// The time is multiplied by the number of rounds of checks that it takes to ask all members.
     private let comparingTime: Duration
     /// When the next round begins, or `nil` before the node takes part.
     private(set) var nextRoundAt: Instant?
-    /// When that is unless the round is shortened.
+    /// When the next round begins if this one is not shortened.
     private var fullRoundEndsAt = Instant.zero
     private var heard: (placement: UInt64, stamp: HybridTimestamp)?
     /// The latest placement under which a stamp was heard.
@@ -55,7 +59,7 @@ struct HorizonAgreement: Sendable {
         nextRoundAt = fullRoundEndsAt
     }
 
-    /// Shortens the round while nothing has been heard under this placement: the first agreement takes half a dozen rounds.
+    /// Shortens the round until there is a horizon under this placement, because the first agreement takes about six rounds.
     mutating func hurry(placedAs placement: UInt64, at now: Instant) {
         if agreedPlacement != placement { nextRoundAt = now + fullRoundEndsAt.elapsed(since: now) / 5 }
     }
@@ -84,7 +88,7 @@ struct HorizonAgreement: Sendable {
         guard known.count == memberCount, let delivered = known.map(\.delivered).min(),
             let placedAt = known.map(\.placedAt).max()
         else { return nil }
-        // Who is alone has nobody to compare with.
+        // A single member needs no comparison. In a large cluster, it takes several rounds of checks to ask every member.
         let rounds = 1 + max(0, memberCount - 2) / CheckSchedule.membersAtOnce
         let isCompared =
             memberCount == 1 || placedAt.wall + comparingTime * rounds <= delivered.wall

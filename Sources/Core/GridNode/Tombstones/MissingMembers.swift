@@ -3,7 +3,7 @@ import GridIdentity
 import GridMembership
 import GridWire
 
-/// Members that have failed and may come back with anything, so that no deletion is forgotten before its time.
+/// The members that have failed and may return with deleted values; while there are any, tombstones stay for the grace period.
 ///
 /// A new process is told of them, or a rolling restart would make a cluster forget them.
 struct MissingMembers: Sendable {
@@ -14,16 +14,16 @@ struct MissingMembers: Sendable {
 
     /// How many are remembered: those that never come back must not fill the memory.
     private static let capacity = 1_024
-    /// How many a new process is told of; one that stays away is enough.
+    /// How many a new process is told of; a single one that stays away is enough to keep the tombstones.
     static let toldCount = 16
 
-    /// After so long their deletions are forgotten anyway.
+    /// How long a member is waited for; after that, tombstones are dropped anyway.
     private let gracePeriod: Duration
     private var losses: [Loss] = []
 
     init(gracePeriod: Duration) { self.gracePeriod = gracePeriod }
 
-    /// The latest of those who are still waited for.
+    /// The most recent of the losses that are still within the grace period.
     func latest(at wall: WallTime) -> [Loss] {
         losses.filter { wall < $0.at + gracePeriod }.suffix(Self.toldCount)
     }

@@ -1,45 +1,45 @@
 import GridDeterminism
 import GridWire
 
-/// With whom a node's entries have been lately: the history of its side of the cluster.
+/// The recent history of a node's side of the cluster, which shows whether two nodes were partitioned for long.
 ///
-/// Time is cut into periods, and a node adds a generation in each one that it lives through. Members that speak with each other
-/// take the prevailing lineage of the two, so all of one side have the same, and a new process inherits it with the entries.
+/// Time is divided into periods, and a node adds a generation in each one that it runs through. When two members talk, both keep
+/// the history that prevails. So all members of one side have the same history, and a new process inherits it with the entries.
 ///
 ///     a, b, c   ●──●──●──○──○──○──○──○      five generations that d and e know nothing of:
 ///                      ╲                    deletions from when they parted are soon forgotten
 ///     d, e              ◇──◇──◇──◇──◇
 ///
-/// Whoever takes a lineage from which it is estranged gives up its old entries. See <doc:Tombstones>.
+/// A node that adopts a history from which its own has diverged discards its old entries. See <doc:Tombstones>.
 struct PartitionHistory: Hashable, Sendable {
-    /// Names a generation and all before it; zero stands for none.
+    /// A hash that identifies a generation and all before it; zero stands for none.
     typealias Mark = UInt32
 
     struct Generation: Hashable, Sendable {
         let beganAt: WallTime
         /// How many members took part; zero when the node cannot know, as when it had not lived through the period before.
         let memberCount: UInt32
-        /// A hash of these members, which decides between sides of one size, and always in the same way.
+        /// A hash of the placement, which breaks the tie between sides of equal size, always in the same way.
         let view: UInt32
         let mark: Mark
     }
 
     /// How many periods make up the time for which deletions are remembered.
     private static let periodsPerGrace = 8
-    /// Members that are together must speak with each other in each period.
+    /// The lower bound on a period, because connected members must exchange gossip in each one.
     private static let shortestPeriod = Duration.seconds(2)
     /// How many generations are recent; they span half of the time for which deletions are remembered, and a part of a period.
     static let recentCount = periodsPerGrace / 2 + 1
     /// How many generations are remembered.
     fileprivate static let capacity = 2 * periodsPerGrace
 
-    /// The oldest first.
+    /// The generations, oldest first.
     fileprivate(set) var generations: [Generation] = []
     /// Whether anything was ever deleted or has expired on this side; until then there is nothing that could come back.
     var hasDeletions = false
-    /// When the first generation began that there ever was.
+    /// When the very first generation of this history began, even if it is no longer remembered.
     fileprivate var foundedAt = WallTime.maximum
-    /// Those of generations that this node took back because its clock was set back, perhaps by mistake.
+    /// The marks of the generations that this node withdrew because its clock was set back, perhaps by mistake.
     private var withdrawnMarks: [Mark] = []
 
     /// How long a period is, in whole milliseconds, at a node that forgets deletions after `gracePeriod`.
@@ -49,10 +49,10 @@ struct PartitionHistory: Hashable, Sendable {
 
     private var mark: Mark { generations.last?.mark ?? 0 }
 
-    /// The same for equal lineages, and hardly ever for others.
+    /// A hash that is equal for equal histories, and almost never for different ones.
     var summary: UInt32 { hasDeletions ? ~mark : mark }
 
-    /// Those of the recent generations: two nodes that have one of them in common can take each other's old entries.
+    /// The marks of the recent generations; two nodes that share one of them accept each other's old entries.
     var recentMarks: [Mark] { generations.suffix(Self.recentCount).map(\.mark) }
 
     /// Whether there is nothing for ``advance(to:period:memberCount:view:)`` to do.
@@ -84,12 +84,12 @@ struct PartitionHistory: Hashable, Sendable {
         if generations.count > Self.capacity { generations.removeFirst() }
     }
 
-    /// Takes the generations of a lineage that prevails.
+    /// Takes the generations of a partition history that prevails.
     mutating func adopt(_ other: PartitionHistory) {
         (generations, foundedAt) = (other.generations, other.foundedAt)
     }
 
-    /// Whether it tells of more than a period after `wall`: one of two clocks is wrong then.
+    /// Whether the latest generation began more than a period after `wall`, which means that a clock is wrong.
     func isAhead(of wall: WallTime, period: Duration) -> Bool {
         generations.last.map { $0.beganAt > wall + period } ?? false
     }
@@ -106,13 +106,14 @@ struct PartitionHistory: Hashable, Sendable {
         return !(generations.map(\.mark) + withdrawnMarks).contains(where: other.recentMarks.contains)
     }
 
-    /// The most members that took part in any of the latest periods, which are too few for estrangement.
+    /// The highest member count in the latest generations, which are one fewer than it takes for two histories to diverge.
     var recentMemberCount: Int { Int(generations.suffix(Self.recentCount - 1).map(\.memberCount).max() ?? 0) }
 
-    /// Whether this one is kept when the two meet; of two whose generations differ, exactly one is.
+    /// Whether this history is kept when the two meet; of two whose generations differ, exactly one is.
     ///
-    /// A side that is too young to have old entries yields to one that is not. Otherwise it is that with which more members have spent
-    /// more time, as far as both remember, and then the older one. The latest period does not count, because only one of them may have begun it.
+    /// A side that is too young to have old entries yields to one that is not. Otherwise the history with more member-time
+    /// prevails, which is the sum of the member counts over the periods that both remember, and then the older one. The latest
+    /// period does not count, because only one side may have begun it.
     func prevails(over other: PartitionHistory) -> Bool {
         let both = [generations, other.generations]
         guard let end = both.compactMap(\.last?.beganAt).max() else { return false }
@@ -137,7 +138,8 @@ struct PartitionHistory: Hashable, Sendable {
     private func rank(from start: WallTime, to end: WallTime) -> [UInt64] {
         let compared = generations.filter { $0.beganAt >= start }
         let counts = compared.filter { $0.beganAt < end }.map { UInt64($0.memberCount) }
-        // Who is gone in the next generation may have been gone already, unnoticed.
+        // A period counts with the lower of its own count and the next one, because a member may have been gone before it was
+        // declared dead.
         let weight = zip(counts, counts.dropFirst() + counts.suffix(1)).reduce(0) { $0 + min($1.0, $1.1) }
         let sides = compared.map { (UInt64($0.memberCount) << 32 | UInt64($0.view)) &+ 1 }
         return [generations.count < Self.recentCount ? 0 : 1, weight, ~foundedAt.milliseconds] + sides + [
@@ -147,6 +149,11 @@ struct PartitionHistory: Hashable, Sendable {
 }
 
 extension WireWriter {
+    /// Writes a history as it appears in a message of kind 17.
+    ///
+    /// It has a byte that is 1 if anything was ever deleted; when the first generation began, in milliseconds (64 bits); and a
+    /// count of generations. Each has its beginning in milliseconds (64 bits), and its member count, view and mark (32 bits
+    /// each).
     mutating func write(_ partitionHistory: PartitionHistory) {
         write(UInt8(partitionHistory.hasDeletions ? 1 : 0))
         write(partitionHistory.foundedAt.milliseconds)

@@ -9,10 +9,10 @@ private import Synchronization
 
 /// Finds out up to which stamp this node's collections may forget their removals.
 ///
-/// A collection that forgets them takes every member without a record for removed at that stamp, and would lose earlier additions
-/// that are yet to come from a diverged copy. So first this node's writes up to the stamp reach their owners, which merge them into
-/// whatever they hold. Then every member confirms with its ``GridReplication/Watermark`` that what it had for this node by then has
-/// arrived. A missing member confirms nothing.
+/// A collection that has dropped its removal records treats every element without a record as removed at that stamp. It would
+/// thus lose earlier additions that are yet to come from a diverged copy. So first this node's writes up to the stamp must reach
+/// their owners, which merge them into whatever they hold. Then every member must confirm with its ``GridReplication/Watermark``
+/// that what it had for this node by then has arrived. A missing member confirms nothing.
 ///
 /// One data plane does it, and only while removals wait.
 struct RemovalHorizon: ~Copyable {
@@ -23,7 +23,7 @@ struct RemovalHorizon: ~Copyable {
     }
 
     private static let shortestInterval = Duration.milliseconds(40)
-    /// In a large cluster a node asks a hundred questions a second.
+    /// The interval grows with the cluster, so that a node sends at most about 100 questions per second.
     private static let intervalPerMember = Duration.milliseconds(10)
     private static let intervalDuringAbsence = Duration.seconds(1)
 
@@ -34,7 +34,7 @@ struct RemovalHorizon: ~Copyable {
     private var watermarks = GatheredWatermarks(.none)
     private var requests: [(member: UInt16, key: PeerRequest.Key)] = []
     private var candidate: Candidate?
-    /// No removal that waits is later.
+    /// A stamp that is at least as late as every removal record that waits to be dropped.
     private var wanted = HybridTimestamp.zero
     private var reached = HybridTimestamp.zero
 

@@ -8,11 +8,11 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// Decides when tombstones may go, and gives up the entries that could outlive theirs.
+/// Decides when tombstones may be dropped, and discards the entries whose tombstones other members may have dropped.
 ///
-/// Tombstones go early by a ``HorizonAgreement``, or after their grace period unless ``TombstoneRetention`` keeps them. Entries go
-/// when this node was apart for too long, as the ``PartitionHistory`` tells, or could not hand them over, as ``FormerSlots`` does.
-/// See <doc:Tombstones>.
+/// A tombstone is dropped early by a ``HorizonAgreement``, or after its grace period unless ``TombstoneRetention`` keeps it. Old
+/// entries are discarded when the ``PartitionHistory`` shows that this node was cut off for too long, or when ``FormerSlots``
+/// shows that it could not hand them off. See <doc:Tombstones>.
 struct TombstoneGC: Sendable {
     /// For how long after a placement the rounds of the ``HorizonAgreement`` may be short.
     private static let hurriedTime = Duration.seconds(40)
@@ -41,7 +41,7 @@ struct TombstoneGC: Sendable {
 
     var nextDeadline: Instant { horizon.nextRoundAt ?? .distantFuture }
 
-    /// Goes with all gossip, so that members notice when their lineages differ.
+    /// A hash of the partition history, which is sent with all gossip so that members notice when their histories differ.
     var summary: UInt32 { partitionHistory.summary }
 
     /// Another member has come or gone.
@@ -65,7 +65,8 @@ struct TombstoneGC: Sendable {
 
     // MARK: The horizon
 
-    /// Forgets deletions that nobody needs any more, and tells how far the writes of this node have got.
+    /// Runs one round: drops the tombstones up to the last agreed horizon, and reports up to when this node's writes are
+    /// delivered.
     mutating func reachedDeadline(
         during handoff: borrowing Handoff, outboxes: [Outbox], through links: inout LinkTable, at now: Moment,
         into effects: inout NodeEffects
@@ -82,7 +83,7 @@ struct TombstoneGC: Sendable {
         }
         let agreed = horizon.takeHeard(placedAs: placement)
         missing.removeAll { [replica] in replica.forgotten.contains($0) }
-        // Whoever is missing may come back with anything.
+        // A missing member may return with deleted values, so no horizon applies while there is one.
         guard let local = ownership.localIndex, replica.completeness.absentees.isEmpty,
             missing.latest(at: now.wall).isEmpty, !replica.isPlacementDue
         else { return }
@@ -93,11 +94,11 @@ struct TombstoneGC: Sendable {
         guard !handoff.isSettling, outboxes.isEmpty || !handoff.mayHoldStrays,
             var progress = Watermarks(replica: replica).progress(at: now.wall)
         else { return }
-        // Owners compare their copies regularly only when they have them.
+        // Checks begin only after the handoff, so its end counts as the time of the placement.
         progress.placedAt = ownership.isGuest ? .zero : max(progress.placedAt, handoff.settledAt)
         if isRepaired {
             progress.comparedSince = checks.review(ownership, of: replica, at: now.wall)
-            // Other members have settled at about the same time, and an earlier check would not count.
+            // Other members finish their handoffs at about the same time, and a check before that would not count.
             let start = progress.placedAt.wall + HorizonAgreement.checkMargin * 2
             let due = start <= now.wall ? checks.outboxes(checkedBefore: start) : []
             effects.wokenOutboxes += due.filter { $0.requestCheck() == .wakesFlusher }
@@ -116,7 +117,7 @@ struct TombstoneGC: Sendable {
         ) { $0.write(progress) }
     }
 
-    /// A member tells this one, the first of the placement, how far its writes have got.
+    /// Takes a member's report, if this node is the first of the placement, and answers with the horizon once that is known.
     mutating func receiveProgress(
         _ progress: HorizonAgreement.Progress, on link: LinkID, through links: inout LinkTable
     ) {
@@ -131,15 +132,15 @@ struct TombstoneGC: Sendable {
         }
     }
 
-    /// A member says up to which stamp all writes have arrived; only the first one of the placement has heard all others.
+    /// Takes a horizon; it counts only from the first member of the placement, which has all reports.
     mutating func receiveHorizon(_ reader: inout WireReader, from sender: NodeID?) throws(WireError) {
         let (placement, stamp) = (try reader.readUInt64(), HybridTimestamp(packed: try reader.readUInt64()))
         if sender == replica.ownership.table.members.first?.id { horizon.hear(stamp, placedAs: placement) }
     }
 
-    // MARK: The lineage
+    // MARK: The partition history
 
-    /// Lets stamps and the lineage follow the clock, once the node takes part.
+    /// Advances the hybrid clock to the wall clock, and adds a generation if a period has begun; only after the node has joined.
     mutating func followClock(in membership: borrowing Membership, at now: Moment) {
         guard membership.isJoined else { return }
         let (wall, period) = (replica.followClock(at: now), replica.historyCheck.period)
@@ -147,7 +148,7 @@ struct TombstoneGC: Sendable {
         // After a suspend, the stamps of messages that have waited can lead the clock through the periods that the node has missed.
         let skipped = replica.time.continuousTime(at: now.instant).elapsed(since: now.instant)
         let hasSlept = skipped - exchange(&skippedTime, with: skipped) > period / 2
-        // Neither then, nor while it stays away for a while, can the node say who is there.
+        // After a suspend, or while it is held down, the node does not know which members are present, so it counts none.
         let memberCount =
             hasSlept || membership.isHeldDown
             ? 0 : membership.members.count { $0.state == .alive && !$0.wantsNoSlots }
@@ -156,7 +157,7 @@ struct TombstoneGC: Sendable {
         replica.historyCheck.marks = partitionHistory.recentMarks
     }
 
-    /// Tells a member the lineage of this node, because it has another one, and who is missing.
+    /// Sends this node's partition history and its missing members to a member whose history differs.
     func tellPartitionHistory(isAnswer: Bool, on link: LinkID, through links: inout LinkTable, at now: Moment)
     {
         let (partitionHistory, losses) = (partitionHistory, missing.latest(at: now.wall))
@@ -167,7 +168,7 @@ struct TombstoneGC: Sendable {
         }
     }
 
-    /// Takes the lineage of a member if it prevails, and otherwise answers with the one that does.
+    /// Takes the partition history of a member if it prevails, and otherwise answers with the one that does.
     mutating func receivePartitionHistory(
         _ reader: inout WireReader, on link: LinkID, through links: inout LinkTable,
         in membership: borrowing Membership,
@@ -184,12 +185,12 @@ struct TombstoneGC: Sendable {
             return
         }
         let members = losses.isEmpty ? [] : membership.members
-        // Of members in its own view the node knows better.
+        // The node ignores the loss of a member that it knows and does not consider dead.
         for loss in losses
         where !members.contains(where: { $0.id.hasSameName(as: loss.member) && !$0.state.isDead }) {
             missing.add(loss)
         }
-        // Also before it has joined: members may have handed it slots already.
+        // This applies before the node has joined too, because members may have handed it slots already.
         if partitionHistory.hasDiverged(from: other, after: replica.historyCheck.oldAge) {
             let wall = membership.isJoined ? replica.followClock(at: now) : now.wall
             giveUpEntries(
@@ -199,10 +200,10 @@ struct TombstoneGC: Sendable {
         replica.historyCheck.marks = partitionHistory.recentMarks
     }
 
-    /// Takes a lineage as proof that its latest period has begun.
+    /// Takes a partition history as proof that its latest period has begun.
     ///
-    /// After a suspend it can arrive before any stamp that confirms the wall clock. By the time from before the suspend no entry
-    /// would be old, and the node would adopt the lineage with all of them.
+    /// After a suspend, the history can arrive before any stamp that confirms the wall clock. Judged by the time from before the
+    /// suspend, no entry would be old, and the node would adopt the history and keep all its entries.
     private mutating func catchUp(
         with other: PartitionHistory, in membership: borrowing Membership, at now: Moment
     ) {
@@ -213,7 +214,7 @@ struct TombstoneGC: Sendable {
         followClock(in: membership, at: now)
     }
 
-    /// Gives up what others may have deleted so long ago that they have forgotten it.
+    /// Discards the entries from before `bound`, because other members may have deleted them and dropped the tombstones.
     private mutating func giveUpEntries(
         stampedBefore bound: WallTime, during handoff: inout Handoff, at now: Moment,
         into effects: inout NodeEffects
@@ -234,7 +235,7 @@ struct TombstoneGC: Sendable {
 
     // MARK: Former slots
 
-    /// Forgets old copies that could not be handed over for so long that they may have been deleted.
+    /// Forgets old copies that could not be handed off for so long that they may have been deleted.
     mutating func giveUpOverdueCopies(
         during handoff: borrowing Handoff, outboxes: [Outbox], at now: Moment, into effects: inout NodeEffects
     ) {
@@ -244,7 +245,8 @@ struct TombstoneGC: Sendable {
         let (owned, others) = (ownership.localSlots, SlotSet.all.subtracting(ownership.localSlots))
         // The tombstones of others grow old while this machine is suspended, too.
         let time = replica.time.continuousTime(at: now.instant)
-        // Who owns a slot again only because it is cut off has heard nothing. If that lasts, the lineage tells.
+        // A node that owns a slot again only because it is cut off has not heard of its deletes, so the slot's timer keeps
+        // running. If the partition lasts, the partition history takes over.
         let missingCount = missing.count(since: bound)
         let isOutnumbered = ownership.hosts.count <= min(missingCount, partitionHistory.recentMemberCount / 2)
         if missingCount == 0 || !handoff.isSettling && !isOutnumbered {

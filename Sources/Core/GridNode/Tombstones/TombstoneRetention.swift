@@ -5,20 +5,23 @@ import GridVersioning
 
 /// Keeps tombstones beyond their grace period for members that take part and cannot be repaired.
 ///
-/// A ``PartitionHistory`` protects only from members that were apart. One that gossips with the cluster while another owner does not reach
-/// it shares the lineage, and keeps values that have been deleted. So a tombstone goes by age only when every member has answered
-/// a check that was made well after it, and has received the repairs.
+/// A ``PartitionHistory`` protects only against members that were cut off. A member that gossips with the cluster while another
+/// owner cannot reach it shares the history, and still holds deleted values. So a tombstone is dropped for its age only when
+/// every member has answered a check that was made well after it, and has received the repairs.
 struct TombstoneRetention: Sendable {
     private struct Peer: Sendable {
         let outbox: UInt32
-        /// When it was first seen in the placement; of what it missed before, the lineage takes care.
+        /// When the member was first seen in the placement; the partition history covers what it missed before.
         let since: WallTime
     }
 
     private var peers: [Peer] = []
     /// Up to when the members have agreed that every write has arrived.
     private var agreedAt = WallTime(milliseconds: 0)
-    /// A member that lagged may be declared dead, and then has to be away for some time before it is estranged.
+    /// When a lagging member was last repaired, and until when tombstones are kept for it.
+    ///
+    /// If the member is declared dead, they stay for another three quarters of the grace period. By then it has been away long
+    /// enough to discard its old entries when it returns.
     private var lag: (repairedAt: WallTime, heldUntil: WallTime)?
 
     mutating func noteAgreement(upTo stamp: HybridTimestamp) { agreedAt = max(agreedAt, stamp.wall) }

@@ -9,7 +9,7 @@ import GridStore
 struct Cleanup: Sendable {
     /// After how many entries a step ends.
     private static let entryBudget = 512
-    /// What a look at a piece of the index counts as.
+    /// How many entries one scan of a piece of the index counts as.
     private static let scanCost = 8
 
     private var waiting: SlotSet

@@ -6,7 +6,7 @@ private import Synchronization
 
 /// The work of a node that grows with its data, and so runs neither on an I/O thread nor beside the probes.
 ///
-/// The planes hand it over here. The driver does it on a thread of its own, a step at a time, between the steps of the sweep:
+/// The planes queue the work here. The driver does it on a thread of its own, a step at a time, between the steps of the sweep:
 ///
 ///     if replica.upkeep.takeWakeUp() { wakeThread() }          // after every event of a plane
 ///     while let step = replica.upkeep.step(at: replica) { … }  // on that thread, for as long as it allows itself
@@ -52,7 +52,7 @@ package final class Upkeep: Sendable {
 
     // MARK: Comparisons
 
-    /// Whether a further question of a peer is to be left without an answer.
+    /// Whether so many comparisons wait that further questions of peers are dropped.
     var isBehind: Bool { comparisons.withLock { $0.count >= Self.maximumQuestionCount } }
 
     /// Has a part of a comparison done, whose result goes to a data plane.
