@@ -12,6 +12,8 @@ package import GridWire
 ///     connecting ──opened──► greeting ──welcome──► established
 ///         │                      │                      │
 ///         └──────────────────────┴───── lost ◄──────────┘
+///
+/// A node never stops reading from a slow peer, which could deadlock the two.
 package struct LinkTable: ~Copyable, Sendable {
     /// Who this node says it is.
     package private(set) var local: LinkIdentity

@@ -6,6 +6,9 @@ package import GridRuntime
 ///
 ///     let server = try HTTP3Server(at: address, showing: certificate)
 ///     try await server.run { request in … }           // serves until the task is cancelled
+///
+/// It shares the QUIC shim with the members' transport, so only one code path parses packets from unknown peers. It
+/// authorizes a request at its header, so it never buffers an unauthorized body.
 package final class HTTP3Server: Sendable {
     /// Where the server listens, with the port that the system picked if it was asked to.
     package let boundAddress: NodeAddress

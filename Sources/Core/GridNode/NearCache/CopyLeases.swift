@@ -90,6 +90,9 @@ struct CopyLeases: ~Copyable {
     }
 
     /// Drops the copies of the keys of a write of concern `all`, which waits for the reply.
+    ///
+    /// A recall can arrive before the write has reached the near owner, so the holder takes no new copy of the key for
+    /// `write_timeout`.
     func serveRecall(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     )

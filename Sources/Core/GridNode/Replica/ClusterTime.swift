@@ -7,6 +7,8 @@ import Synchronization
 /// Such a node would refuse every timestamp of its peers. So it follows the latest clock whose timestamps the median peer
 /// accepts, and advances that time by its own monotonic clock. It stays half of the permitted offset behind that clock, so nodes
 /// that only follow each other fall back to their own clocks. See <doc:WritesAndReads>.
+///
+/// A node that follows the cluster's time does not notice a suspend shorter than the lag of its own clock.
 package final class ClusterTime: Sendable {
     private struct Sample: Sendable {
         let peer: String

@@ -9,6 +9,8 @@ import GridDeterminism
 /// A machine that wakes from a suspend sees the same jump, because its monotonic clock stood still. That jump counts at once if
 /// the operating system reports the suspend. A hypervisor can stop a machine without a report, and then only the timestamps of
 /// other members confirm it.
+///
+/// Reads, TTLs and leases follow the wall clock at once, since ending them early does no lasting harm.
 struct SteadyWallClock: Sendable {
     /// How far the two clocks may differ from one reading to the next.
     private static let tolerance = Duration.seconds(1)

@@ -5,6 +5,8 @@ package import GridPlacement
 /// Finds the answer to a ``ClusterQuery``: whom to ask next, and what follows from the answers.
 ///
 /// Members are asked one at a time. It performs no input or output.
+///
+/// A scan goes by member, since going slot by slot would take 16,384 requests.
 package struct ClusterQueryOperation: Sendable {
     package enum Step: Hashable, Sendable {
         case ask(UInt16, MemberQuestion)

@@ -28,7 +28,7 @@ package struct EntryLabel: Hashable, Sendable {
     /// The expiry of an entry that has a label and no value.
     package static var voidExpiry: WallTime { WallTime(milliseconds: 1) }
 
-    /// A load that outlasts its lease may still store its result, unless another has taken over.
+    /// A load that outlasts its lease may still store its result for this long.
     private static var leaseGraceInMilliseconds: UInt64 { 60_000 }
     /// Those who have waited for a load still find that it had no value.
     private static var absenceGraceInMilliseconds: UInt64 { 5_000 }

@@ -10,6 +10,8 @@ import GridStore
 /// the start. A key that nobody has announced is found out when a command wants it, and the commands then run again.
 ///
 /// A script whose keys are in one slot is sent to their primary instead, and runs there once.
+///
+/// An `EXEC` with `WATCH` over several primaries runs this way, so that its replies come from the checked entries.
 struct OptimisticTransaction: Sendable {
     typealias Performance = @Sendable (inout Workspace, inout ClientState) throws(CommandError) -> Void
     private typealias Ending = @Sendable (inout ClientState) throws(CommandError) -> CommandOutcome
