@@ -20,6 +20,9 @@ RUN_BY_SCRIPT = {
 }
 """Commands that walkthrough.py cannot run, and the script that runs each of them verbatim."""
 
+WRAPPED = {"swift run -c release gridcached", "swift test"}
+"""The SwiftPM commands that the README names beside `.ci/node` and `.ci/test`."""
+
 
 def is_in_walkthrough(command: Command) -> bool:
     return command.text.startswith(SERVERS + CLIENTS) and command.text != CONSUMER
@@ -65,5 +68,5 @@ def check_prose(page: Page) -> None:
     commands = {command.text for command in page.commands}
     programs = r"swift|redis-cli|gridcached|gridctl|gridsim|apt-get|git|curl|sudo|\.ci/[\w/-]+"
     for inline in re.findall(rf"`((?:{programs}) [^`]+)`", page.prose):
-        if inline not in commands:
+        if inline not in commands | WRAPPED:
             raise PageError(f"{page.path}: no test runs the inline command `{inline}`; put it in a block")
