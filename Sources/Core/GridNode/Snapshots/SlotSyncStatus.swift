@@ -43,17 +43,6 @@ package struct SlotSyncStatus: Sendable {
     package var isDelivered: Bool { ownership.outboxes.allSatisfy { ($0?.missing.keyCount ?? 0) == 0 } }
 }
 
-extension StableHash {
-    /// Begins with the name and the epoch of each member; snapshots store such hashes.
-    package init(of members: [NodeID]) {
-        self.init()
-        for member in members {
-            combine(member.name)
-            combine(member.epoch)
-        }
-    }
-}
-
 extension Replica {
     /// Whether the placement reflects every known change of the membership.
     package var isSteady: Bool { !isPlacementDue }

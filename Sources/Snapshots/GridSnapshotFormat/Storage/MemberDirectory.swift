@@ -72,7 +72,7 @@ package struct MemberDirectory: Sendable {
     private static func read(_ reader: inout WireReader) throws(WireError) -> (WallTime, ClusterName, Entry) {
         let (time, cluster) = (WallTime(milliseconds: try reader.readUInt64()), try reader.readClusterName())
         let (node, address) = (try reader.readNodeID(), try reader.readNodeAddress())
-        package let isEnding = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
+        let isEnding = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
         return (time, cluster, Entry(node: node, address: address, isEnding: isEnding))
     }
 
