@@ -399,8 +399,8 @@ let testing: [Target] = [
         "Programs", "GridSidecar",
         [
             "GridCollections", "GridCommands", "GridDeterminism", "GridDriver", "GridIdentity", "GridLink",
-            "GridMembership", "GridNode", "GridReplication", "GridRuntime", "GridSidecar", "GridStore",
-            "GridVersioning",
+            "GridMembership", "GridMonitoring", "GridNode", "GridReplication", "GridRuntime", "GridSidecar",
+            "GridStore", "GridVersioning",
         ]),
     tests(
         "Programs", "GridAdmin",

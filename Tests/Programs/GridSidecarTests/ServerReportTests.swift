@@ -4,6 +4,7 @@ import GridDriver
 import GridIdentity
 import GridLink
 import GridMembership
+import GridMonitoring
 import GridNode
 import GridRuntime
 import GridStore
