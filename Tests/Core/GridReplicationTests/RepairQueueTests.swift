@@ -26,7 +26,7 @@ struct RepairQueueTests {
             queue.insert(slots(UInt16(reason.rawValue)), for: reason)
         }
 
-        #expect(drain(&queue) == ["handOver [0]", "handOver [1]", "repair [2]", "doubt [3]"])
+        #expect(drain(&queue) == ["handoff [0]", "handoff [1]", "repair [2]", "doubt [3]"])
         #expect(queue.takeGaps() == slots(5))
         #expect(queue.hasSuspicions)
     }
@@ -38,7 +38,7 @@ struct RepairQueueTests {
         queue.insert(slots(2), for: .repair)
 
         #expect(drain(&queue, isSending: true) == ["repair [2]"])
-        #expect(drain(&queue) == ["handOver [1]"])
+        #expect(drain(&queue) == ["handoff [1]"])
     }
 
     @Test("A slot that is handed over is not compared again for a lesser doubt")
@@ -48,7 +48,7 @@ struct RepairQueueTests {
         queue.insert(slots(1, 2), for: .laterHandoff)
         queue.insert(slots(1, 2, 3), for: .doubt)
 
-        #expect(drain(&queue) == ["handOver [1]", "handOver [2]", "doubt [3]"])
+        #expect(drain(&queue) == ["handoff [1]", "handoff [2]", "doubt [3]"])
     }
 
     @Test("What was being compared waits again, for the same reason")

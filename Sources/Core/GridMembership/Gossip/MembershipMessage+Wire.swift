@@ -2,7 +2,7 @@ import GridDeterminism
 import GridIdentity
 package import GridWire
 
-// A message is a byte for its kind and then four areas, each preceded by its byte count, so that a later version
+// A message is a byte for its kind and then three areas, each preceded by its byte count, so that a later version
 // can append fields to any of them and this one skips what it does not know:
 //
 //      ┌──────┬────────┬─────────┬───────────────────────┬─ ─ ─ ─
