@@ -144,7 +144,7 @@ runs:
     cause: tombstones were collected by age while a live owner could not be repaired
   - scenario: Simulator/regressions/one-way-then-dead-8.json
     seed: 8
-    cause: a member that could not be repaired was then declared dead, and returned before its lineage was estranged
+    cause: a member that could not be repaired was then declared dead, and returned before its history counted as diverged
   - scenario: Simulator/regressions/random-50686.json
     seed: 50686
     cause: the checker expected a deletion to outlive all processes that knew of it, while the only other member was paused

@@ -44,7 +44,7 @@ enum FuzzTarget: String, CaseIterable {
         case quic
     #endif
 
-    /// Makes what is behind the entrance.
+    /// Sets up the target.
     ///
     /// - Parameter secretPath: a file with the secret that members share.
     /// - Returns: what reads bytes, and ends the process when something that must hold does not.

@@ -4,7 +4,7 @@ import GridCollections
     import Synchronization
 
     /// What libFuzzer calls; here because it passes nothing on.
-    private let receiver = Locked(Gridfuzz.openEntrance())
+    private let receiver = Locked(Gridfuzz.openTarget())
 
     /// Takes the arguments of the program away that are not for libFuzzer, whose `main` calls this first.
     @_cdecl("LLVMFuzzerInitialize")

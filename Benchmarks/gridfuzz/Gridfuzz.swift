@@ -13,15 +13,15 @@ enum Gridfuzz {
     static let argumentCount = 2
 
     private static let usage = """
-        gridfuzz ENTRANCE SECRET_FILE [FOLDER] [OPTION]...
+        gridfuzz TARGET SECRET_FILE [FOLDER] [OPTION]...
             Has libFuzzer make up what a node receives there, and ends when the node would. FOLDER keeps what led
             somewhere new; the options are those of libFuzzer, such as -max_total_time=60.
 
-        The entrances are \(FuzzTarget.allCases.map(\.rawValue).joined(separator: " ")).
+        The targets are \(FuzzTarget.allCases.map(\.rawValue).joined(separator: " ")).
         """
 
-    /// Makes what is behind the entrance that the arguments name, or explains them and ends the process.
-    static func openEntrance() -> (Span<UInt8>) -> Void {
+    /// Sets up the target that the arguments name, or prints the usage and ends the process.
+    static func openTarget() -> (Span<UInt8>) -> Void {
         var program = ProgramDescription(name: "gridfuzz", summary: "fuzz what a node receives")
         program.commands = FuzzTarget.allCases.map {
             CommandDescription($0.rawValue, followedBy: CommandOperand(placeholder: "SECRET_FILE"), [], "")
@@ -49,7 +49,7 @@ enum Gridfuzz {
     @main
     extension Gridfuzz {
         static func main() {
-            _ = openEntrance()
+            _ = openTarget()
             print("gridfuzz was built without libFuzzer; .ci/full/60-fuzz builds it with it")
             exit(2)
         }

@@ -20,7 +20,7 @@ package struct Trace {
     }
 
     /// One recorded event.
-    private struct Occurrence {
+    private struct Report {
         let time: Instant
         let kind: Kind
         let member: Int
@@ -31,7 +31,7 @@ package struct Trace {
 
     /// All that was recorded, in order: equal runs have equal digests.
     package private(set) var digest = RunDigest()
-    private var latest: [Occurrence] = []
+    private var latest: [Report] = []
     private var latestPosition = 0
     package private(set) var notes: [TimelineEntry] = []
     /// How many notes were taken of each kind, in the order of `TimelineEntry.Kind`.
@@ -62,7 +62,7 @@ package struct Trace {
                     byteCount: bytes.count, text: text))
         }
         keep(
-            Occurrence(
+            Report(
                 time: time, kind: kind, member: member, machine: machine.index, byteCount: bytes.count,
                 text: text))
     }
@@ -93,7 +93,7 @@ package struct Trace {
         sink != nil || noteCounts[kind.position] < Self.maximumNoteCount
     }
 
-    private mutating func keep(_ reported: Occurrence) {
+    private mutating func keep(_ reported: Report) {
         if latest.count < Self.latestCount {
             latest.append(reported)
         } else {
@@ -107,7 +107,7 @@ package struct Trace {
         (latest[latestPosition...] + latest[..<latestPosition]).map(Self.line)
     }
 
-    private static func line(of reported: Occurrence) -> String {
+    private static func line(of reported: Report) -> String {
         let machine = TraceEvent.name(ofMachine: reported.machine)
         var line = "\(reported.time.inSeconds)  \(ClusterLayout.memberName(reported.member)) \(machine)"
         line += " \(reported.kind)"

@@ -9,7 +9,7 @@ import GridStore
 /// The CPUs of the members of a scenario with a ``Scenario/capacity``, and the back-pressure by which they admit their clients.
 final class Processors {
     /// The gate of one data plane.
-    private final class Entrance {
+    private final class Admission {
         let gate: RequestGate
         /// When it is served next.
         var dueAt: Instant?
@@ -22,29 +22,29 @@ final class Processors {
     /// How long one unit of work takes a data plane.
     private let unitTime: Duration
     /// By member and plane.
-    private var entrances: [[Entrance]]
+    private var admissions: [[Admission]]
     /// By the number of an operation that is under way.
     private var charges: [Int: (gate: RequestGate, charge: RequestGate.Charge)] = [:]
 
     init?(_ scenario: Scenario) {
         guard let capacity = scenario.capacity else { return nil }
         unitTime = .seconds(1) * scenario.planeCount / capacity
-        entrances = Array(repeating: [], count: scenario.nodeCount)
+        admissions = Array(repeating: [], count: scenario.nodeCount)
     }
 
     func began(_ life: MemberLife, in world: World) {
         world.members[life.member].threads = Array(repeating: SimulatedThread(), count: life.planes.count + 1)
         let byteLimit = RequestGate.byteLimit(
             memoryLimitInBytes: life.replica.store.memoryLimitInBytes, planeCount: life.planes.count)
-        entrances[life.member] = life.planes.indices.map { plane in
+        admissions[life.member] = life.planes.indices.map { plane in
             let gate = RequestGate(for: life.configuration.dataPlane, byteLimit: byteLimit)
             gate.onDue = { [unowned self, unowned world] in serve(plane, of: life, at: world.now, in: world) }
-            return Entrance(gate)
+            return Admission(gate)
         }
     }
 
     func ended(_ life: MemberLife) {
-        for entrance in exchange(&entrances[life.member], with: []) { entrance.gate.close() }
+        for admission in exchange(&admissions[life.member], with: []) { admission.gate.close() }
     }
 
     // MARK: Work
@@ -66,7 +66,7 @@ final class Processors {
         _ postponed: Int? = nil, byteCount: Int, at plane: Int, of life: MemberLife, in world: World,
         _ issue: @escaping () -> Void
     ) {
-        let gate = entrances[life.member][plane].gate
+        let gate = admissions[life.member][plane].gate
         let begin = { [unowned self, unowned world] in
             let number = postponed ?? world.history.operations.count
             issue()
@@ -120,15 +120,15 @@ final class Processors {
             guard !life.isOver,
                 !world.cluster.isDeferred(world.step(step), by: world.members[life.member], on: .plane(plane))
             else { return }
-            let entrance = entrances[life.member][plane]
-            guard entrance.dueAt == time else { return }
-            entrance.dueAt = nil
-            let next = entrance.gate.serve(at: world.now) { freeAt(plane, of: life, in: world) }
+            let admission = admissions[life.member][plane]
+            guard admission.dueAt == time else { return }
+            admission.dueAt = nil
+            let next = admission.gate.serve(at: world.now) { freeAt(plane, of: life, in: world) }
             if let next { serve(plane, of: life, at: max(next, world.now + .microseconds(1)), in: world) }
         }
-        let entrance = entrances[life.member][plane]
-        guard time < entrance.dueAt ?? .distantFuture else { return }
-        entrance.dueAt = time
+        let admission = admissions[life.member][plane]
+        guard time < admission.dueAt ?? .distantFuture else { return }
+        admission.dueAt = time
         world.schedule(at: time, step)
     }
 }

@@ -87,8 +87,8 @@ final class HTTP3Port: @unchecked Sendable {
         let key = remote.bytes
         if let connection = connections[key] { return take(datagram, of: connection, key) }
         guard hasRoom(for: remote) else { return }
-        let entrance = certificate().entrance
-        switch entrance.consider(datagram, from: remote, at: loop.now) {
+        let acceptor = certificate().acceptor
+        switch acceptor.consider(datagram, from: remote, at: loop.now) {
         case .nothing: break
         case .reply(let bytes):
             unsafe bytes.withUnsafeBytes { bytes in

@@ -24,7 +24,7 @@ private import Synchronization
 ///     node.stop()                                     // ends the connections
 package final class RESPServer: ClientPort {
     /// One of the places where clients connect.
-    private struct Entrance: Sendable {
+    private struct Endpoint: Sendable {
         let dialect: ClientDialect
         let isReplicaPort: Bool
         let openedAt = SystemClock().monotonic
@@ -38,7 +38,7 @@ package final class RESPServer: ClientPort {
     /// Of how many clients that are turned away it is made sure at a time that they can read why.
     private static let maximumLingeringCount = 16
     /// For so long after the start, clients wait for the node to join instead of getting `LOADING`.
-    private static let joinPatience = Duration.seconds(1)
+    private static let joinTimeout = Duration.seconds(1)
 
     /// Where the server listens, with the port that the system picked if it was asked to; `nil` with a Unix socket only.
     package var boundAddress: NodeAddress? { listener?.boundAddress }
@@ -197,13 +197,13 @@ package final class RESPServer: ClientPort {
     ) throws(SocketError) {
         listener.onRefusal = { [onEvent] error in onEvent(.clientNotAccepted(error)) }
         let path = listener === unixListener ? configuration.unixSocketPath : nil
-        let entrance = Entrance(
+        let endpoint = Endpoint(
             dialect: dialect, isReplicaPort: listener === replicaListener,
             address: path.map { "\($0):0" } ?? listener.boundAddress.description,
             isLocal: path != nil,
             credentials: path == nil ? credentials : nil)
         try listener.start(on: loop) { [self] socket in
-            receive(socket, at: entrance, on: loop, administration)
+            receive(socket, at: endpoint, on: loop, administration)
         }
     }
 
@@ -221,35 +221,35 @@ package final class RESPServer: ClientPort {
 
     /// Has the next plane serve a new client.
     private func receive(
-        _ socket: AcceptedSocket, at entrance: Entrance, on loop: EventLoop,
+        _ socket: AcceptedSocket, at endpoint: Endpoint, on loop: EventLoop,
         _ administration: Administration
     ) {
-        if entrance.dialect != .sentinel, SystemClock().monotonic < entrance.openedAt + Self.joinPatience,
+        if endpoint.dialect != .sentinel, SystemClock().monotonic < endpoint.openedAt + Self.joinTimeout,
             case let replica = administration.node.replica,
             replica.ownership.localIndex == nil || !replica.servesUsers
         {
             _ = loop.schedule(after: .milliseconds(10)) { [self] isDue in
-                if isDue { receive(socket, at: entrance, on: loop, administration) }
+                if isDue { receive(socket, at: endpoint, on: loop, administration) }
             }
             return
         }
         guard let number = counters.admitClient() else {
-            return turnAway(socket, at: entrance, on: loop)
+            return turnAway(socket, at: endpoint, on: loop)
         }
         let planes = administration.node.planes
         let index = Int(turn.wrappingAdd(1, ordering: .relaxed).oldValue % UInt(planes.count))
         let (plane, roster) = (planes[index], administration.rosters[index])
         let client = ClientConnection(
             id: Int64(number),
-            remoteAddress: entrance.isLocal ? entrance.address : socket.remoteAddress?.description ?? "?:0",
-            localAddress: entrance.address,
+            remoteAddress: endpoint.isLocal ? endpoint.address : socket.remoteAddress?.description ?? "?:0",
+            localAddress: endpoint.address,
             openedAt: SystemClock().wall)
         var configuration = configuration
-        configuration.session.dialect = entrance.dialect
-        configuration.session.isReplicaPort = entrance.isReplicaPort
+        configuration.session.dialect = endpoint.dialect
+        configuration.session.isReplicaPort = endpoint.isReplicaPort
         let isTaken = plane.loop.submit { [configuration, counters, onEvent] in
             RESPConnection.serve(
-                client, socket, securedBy: entrance.credentials?.makeSession(.accepting), on: plane,
+                client, socket, securedBy: endpoint.credentials?.makeSession(.accepting), on: plane,
                 configuration,
                 administration: administration, roster: roster,
                 counters: counters, onEvent: onEvent)
@@ -258,12 +258,12 @@ package final class RESPServer: ClientPort {
     }
 
     /// Tells a client in words that it knows that it is one too many.
-    private func turnAway(_ socket: AcceptedSocket, at entrance: Entrance, on loop: EventLoop) {
+    private func turnAway(_ socket: AcceptedSocket, at endpoint: Endpoint, on loop: EventLoop) {
         // A connection that broke meanwhile needs no answer.
-        let session = entrance.credentials?.makeSession(.accepting)
+        let session = endpoint.credentials?.makeSession(.accepting)
         guard let stream = try? TCPStream.adopt(socket, on: loop, securedBy: session) else { return }
         let words =
-            entrance.dialect != .memcached
+            endpoint.dialect != .memcached
             ? "-ERR max number of clients reached" : "ERROR Too many open connections"
         let reply = Array("\(words)\r\n".utf8)
         // Who is turned away must not use up the descriptors: beyond a few, the reply is no longer waited for.

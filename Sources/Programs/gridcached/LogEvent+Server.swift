@@ -22,7 +22,7 @@ extension LogEvent {
         }
     }
 
-    /// What an occurrence at the port for Redis clients has in common with others.
+    /// What an event at the port for Redis clients has in common with others.
     static func repeatedKind(of reported: ServerEvent) -> String {
         switch reported {
         case .crossProtocolRequest: "http"

@@ -5,7 +5,7 @@ import GridRuntime
 ///
 /// Without one, nothing is sent. Source: sd_notify(3), sd_watchdog_enabled(3).
 struct ServiceSupervisor: Sendable {
-    enum News: Sendable {
+    enum State: Sendable {
         /// The node is still starting, and needs up to so long from now; a limit that ends later stays.
         case starting(within: Duration)
         /// The node serves, or goes on after it has read its configuration again.
@@ -20,7 +20,7 @@ struct ServiceSupervisor: Sendable {
     }
 
     private let socketPath: String?
-    /// How long the supervisor waits for ``News/alive`` before it takes the program for stuck; `nil` for ever.
+    /// How long the supervisor waits for ``State/alive`` before it takes the program for stuck; `nil` for ever.
     let patience: Duration?
 
     init(_ environment: [(String, String)], processID: Int32) {
@@ -34,13 +34,13 @@ struct ServiceSupervisor: Sendable {
 
     var isThere: Bool { socketPath != nil }
 
-    func tell(_ news: News...) {
+    func tell(_ states: State...) {
         guard let socketPath else { return }
-        LocalDatagram.send(news.map(Self.text).joined(separator: "\n"), to: socketPath)
+        LocalDatagram.send(states.map(Self.text).joined(separator: "\n"), to: socketPath)
     }
 
-    static func text(of news: News) -> String {
-        switch news {
+    static func text(of state: State) -> String {
+        switch state {
         case .starting(let limit): "EXTEND_TIMEOUT_USEC=\(limit.wholeMilliseconds * 1_000)"
         case .ready: "READY=1"
         case .reloading(let start): "RELOADING=1\nMONOTONIC_USEC=\(start.nanoseconds / 1_000)"

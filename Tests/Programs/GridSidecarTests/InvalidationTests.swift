@@ -11,8 +11,8 @@ struct InvalidationTests {
         Version(timestamp: HybridTimestamp(packed: stamp), origin: OriginTag(rawValue: 1))
     }
 
-    private func news(_ stamp: UInt64) -> WriteEchoes.News {
-        WriteEchoes.News(hash: 1, version: version(stamp))
+    private func change(_ stamp: UInt64) -> WriteEchoes.Change {
+        WriteEchoes.Change(hash: 1, version: version(stamp))
     }
 
     @Test("A broadcast has one message for each prefix with each key once; otherwise each key has a message")
@@ -23,32 +23,34 @@ struct InvalidationTests {
         #expect(ClientTracking.group(keys, by: []) == keys.map { [$0] })
     }
 
-    @Test("News of a write through this node is dropped, whether it comes before or after the answer")
+    @Test(
+        "The invalidation for a write through this node is dropped, whether it comes before or after the answer"
+    )
     func echo() {
         var echoes = WriteEchoes()
         echoes.beginWrite(of: 1)
 
-        let early = echoes.admits(news(5))
+        let early = echoes.admits(change(5))
         let released = echoes.endWrite(of: 1, as: version(5))
-        let late = [5, 6].map { echoes.admits(news($0)) }
+        let late = [5, 6].map { echoes.admits(change($0)) }
 
         #expect(!early)
         #expect(released == nil)
         #expect(late == [false, true])
     }
 
-    @Test("News of another write waits no longer than the answer, or the next sweep")
+    @Test("The invalidation for another write waits no longer than the answer, or the next sweep")
     func otherWrite() {
         var echoes = WriteEchoes()
         echoes.beginWrite(of: 1)
-        _ = echoes.admits(news(6))
+        _ = echoes.admits(change(6))
         let answered = echoes.endWrite(of: 1, as: version(5))
         echoes.beginWrite(of: 1)
-        _ = echoes.admits(news(7))
+        _ = echoes.admits(change(7))
         let swept = echoes.age()
 
-        #expect(answered == news(6))
-        #expect(swept == [news(7)])
+        #expect(answered == change(6))
+        #expect(swept == [change(7)])
     }
 
     @Test("A tracker wakes its connection once, and gives up the single keys when they are too many")
@@ -57,10 +59,10 @@ struct InvalidationTests {
         let tracker = Tracker { wakeCount.withLock { $0 += 1 } }
 
         for _ in 0..<2 { tracker.tell(Tracker.Notice(key: [UInt8](repeating: 1, count: 600_000))) }
-        let news = tracker.takeNews()
+        let backlog = tracker.takeBacklog()
 
         #expect(wakeCount.withLock { $0 } == 1)
-        #expect(news.isOfEverything && news.notices.isEmpty)
+        #expect(backlog.isOfEverything && backlog.notices.isEmpty)
     }
 
     @Test("A lower limit ends the keys that are too many, and refuses further ones")

@@ -18,7 +18,7 @@ struct ServiceSupervisorTests {
         #expect(patience() == nil)
     }
 
-    @Test("News have the form that sd_notify describes")
+    @Test("States have the form that sd_notify describes")
     func text() {
         #expect(ServiceSupervisor.text(of: .ready) == "READY=1")
         #expect(ServiceSupervisor.text(of: .starting(within: .seconds(90))) == "EXTEND_TIMEOUT_USEC=90000000")

@@ -80,7 +80,7 @@ extension Workspace {
         }
     }
 
-    /// Carries out a rehearsal as a part of this one; if it fails, it has changed nothing.
+    /// Carries out a nested optimistic transaction; if it fails, it has changed nothing.
     private mutating func perform(_ optimisticTransaction: OptimisticTransaction, _ client: inout ClientState)
         -> Course
     {

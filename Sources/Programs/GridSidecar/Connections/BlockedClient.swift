@@ -13,13 +13,13 @@ import GridRuntime
 final class BlockedClient: @unchecked Sendable {
     // `@unchecked Sendable`: other threads only submit a job to the loop.
 
-    /// News of a change at another member can be lost.
+    /// The notice of a change at another member can be lost.
     private static let longestSleep = Duration.seconds(1)
 
     /// Whether the command waits for this, and not for an answer.
     private(set) var isAsleep = false
-    /// A key may have changed between the attempt that failed and the beginning of the vigil, too.
-    private var hasNews = true
+    /// A key may have changed between the attempt that failed and the beginning of the wait, too.
+    private var mayHaveChanged = true
     private var waits: [KeyWaits.Wait] = []
     private var wake: (() -> Void)?
     private let id: Int64
@@ -45,7 +45,7 @@ final class BlockedClient: @unchecked Sendable {
 
     /// Returns `false`, and does not sleep, if the command has to try again at once.
     func sleep(until end: WallTime?) -> Bool {
-        guard !exchange(&hasNews, with: false) else { return false }
+        guard !exchange(&mayHaveChanged, with: false) else { return false }
         isAsleep = true
         lines.rest(id)
         let rest = end.map { $0.elapsed(since: replica.wall) } ?? Self.longestSleep
@@ -61,7 +61,7 @@ final class BlockedClient: @unchecked Sendable {
     }
 
     private func hear() {
-        guard exchange(&isAsleep, with: false) else { return hasNews = true }
+        guard exchange(&isAsleep, with: false) else { return mayHaveChanged = true }
         timer.disarm()
         wake?()
     }

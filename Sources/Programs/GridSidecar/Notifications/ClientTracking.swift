@@ -15,20 +15,20 @@ final class ClientTracking {
     /// With `NOLOOP`: the versions that the latest command has written, and those of the one before.
     private var ownVersions: (latest: Set<Version>, former: Set<Version>) = ([], [])
 
-    /// `onNews` runs on `loop` when ``takeInvalidations(under:)`` may have some.
+    /// `onInvalidation` runs on `loop` when ``takeInvalidations(under:)`` may have some.
     ///
     /// For a broadcast, a writer on another loop wakes it only at the end of its iteration, when its command has changed all keys.
     init(
         _ tracking: Tracking, on loop: EventLoop, of administration: Administration,
-        onNews: @escaping @Sendable () -> Void
+        onInvalidation: @escaping @Sendable () -> Void
     ) {
         let writerLoops = tracking.prefixes.isEmpty ? [] : administration.node.planes.map(\.loop)
         keys = administration.trackedKeys
         tracker = Tracker {
             if let writer = writerLoops.first(where: \.isCurrent), writer !== loop {
-                writer.runAtIterationEnd { loop.submit(onNews) }
+                writer.runAtIterationEnd { loop.submit(onInvalidation) }
             } else {
-                loop.submit(onNews)
+                loop.submit(onInvalidation)
             }
         }
     }
@@ -56,10 +56,10 @@ final class ClientTracking {
 
     /// What the client is to be told; call it after a command has ended and before the next one reads or writes.
     func takeInvalidations(under tracking: Tracking) -> [Invalidation] {
-        let news = tracker.takeNews()
-        let changed = news.notices.filter { !isOwn($0.version) }.map(\.key)
+        let backlog = tracker.takeBacklog()
+        let changed = backlog.notices.filter { !isOwn($0.version) }.map(\.key)
         if !ownVersions.latest.isEmpty { ownVersions = ([], ownVersions.latest) }
-        return (news.isOfEverything ? [Invalidation(of: nil)] : [])
+        return (backlog.isOfEverything ? [Invalidation(of: nil)] : [])
             + Self.group(changed, by: tracking.prefixes).map { Invalidation(of: $0) }
     }
 

@@ -12,8 +12,8 @@ import Synchronization
 
 /// Tells the clients of this node when keys change that they keep in their own memory; from any thread.
 ///
-/// They are told once when a key changes or expires, and track it again when they read it again. Of keys that other nodes own news
-/// may be lost, so those are given up after a while.
+/// They are told once when a key changes or expires, and track it again when they read it again. An invalidation from another node
+/// may be lost, so keys that other nodes own are tracked only for a while.
 ///
 /// Who tracks prefixes is told of every change of keys that this node owns, and tracks what any client asks of others through it.
 final class TrackedKeys: Sendable {
@@ -162,7 +162,7 @@ final class TrackedKeys: Sendable {
         }
         for (update, version) in request.writes(answeredBy: answer) where isForeign(update.key) {
             let hash = ChangeWatch.hash(of: update.key.span)
-            if let news = echoes.withLock({ $0.endWrite(of: hash, as: version) }) { tell(news) }
+            if let change = echoes.withLock({ $0.endWrite(of: hash, as: version) }) { tell(change) }
         }
     }
 
@@ -180,20 +180,20 @@ final class TrackedKeys: Sendable {
             let notice = Tracker.Notice(key: KeySpace.key(named: name), version: version)
             for tracker in trackers(withPrefixOf: notice.key) { tracker.tell(notice) }
         case .copiedKey(let hash, let version):
-            let news = WriteEchoes.News(hash: hash, version: version)
-            if echoes.withLock({ $0.admits(news) }) { tell(news) }
+            let written = WriteEchoes.Change(hash: hash, version: version)
+            if echoes.withLock({ $0.admits(written) }) { tell(written) }
         case .everything:
             table.removeAll()
             for tracker in clients.withLock({ $0.trackers }).values { tracker.tellOfEverything() }
         }
     }
 
-    private func tell(_ news: WriteEchoes.News) {
-        let registrations = table.removeAll(for: news.hash)
+    private func tell(_ change: WriteEchoes.Change) {
+        let registrations = table.removeAll(for: change.hash)
         if let name = registrations.first?.name {
-            AnnouncedChanges(at: replica).note(news.version, ofKey: name.span)
+            AnnouncedChanges(at: replica).note(change.version, ofKey: name.span)
         }
-        tell(registrations, of: news.version)
+        tell(registrations, of: change.version)
     }
 
     private func tell(_ registrations: [TrackingTable.Registration], of version: Version? = nil) {
@@ -221,10 +221,10 @@ final class TrackedKeys: Sendable {
         for tracker in clients.withLock({ exchange(&$0.overtaxed, with: [:]) }).values {
             tracker.tellOfEverything()
         }
-        for news in echoes.withLock({ $0.age() }) { tell(news) }
+        for change in echoes.withLock({ $0.age() }) { tell(change) }
         tell(table.removeEnded(at: replica.wall))
         guard !isSwept else { return timer.arm(at: SystemClock().monotonic + Self.period) }
-        for news in echoes.withLock({ $0.age() }) { tell(news) }
+        for change in echoes.withLock({ $0.age() }) { tell(change) }
         timer.onFire = nil
         timer.close()
     }

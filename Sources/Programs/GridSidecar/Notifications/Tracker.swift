@@ -15,7 +15,7 @@ final class Tracker: Sendable {
     }
 
     /// What has happened since the client was told last.
-    struct News: Hashable, Sendable {
+    struct Backlog: Hashable, Sendable {
         /// Whether the client has to forget all keys, before those of the notices.
         var isOfEverything = false
         var notices: [Notice] = []
@@ -27,11 +27,11 @@ final class Tracker: Sendable {
     /// When more waits, the client is told to forget all keys instead.
     private static let maximumByteCount = 1 << 20
 
-    private let news = Locked(News())
+    private let backlog = Locked(Backlog())
     private let hasEnded = Atomic(false)
     private let wake: @Sendable () -> Void
 
-    /// `wake` is called when there is news and there was none; it must be brief and must not call the store.
+    /// `wake` is called when the backlog stops being empty; it must be brief and must not call the store.
     init(wake: @escaping @Sendable () -> Void) { self.wake = wake }
 
     var isActive: Bool { !hasEnded.load(ordering: .relaxed) }
@@ -39,22 +39,22 @@ final class Tracker: Sendable {
     func end() { hasEnded.store(true, ordering: .relaxed) }
 
     func tell(_ notice: Notice) {
-        add { news in
-            news.notices.append(notice)
-            news.byteCount += notice.key.count + 2 * MemoryLayout<Notice>.stride
-            if news.byteCount > Self.maximumByteCount { news = News(isOfEverything: true) }
+        add { backlog in
+            backlog.notices.append(notice)
+            backlog.byteCount += notice.key.count + 2 * MemoryLayout<Notice>.stride
+            if backlog.byteCount > Self.maximumByteCount { backlog = Backlog(isOfEverything: true) }
         }
     }
 
-    func tellOfEverything() { add { $0 = News(isOfEverything: true) } }
+    func tellOfEverything() { add { $0 = Backlog(isOfEverything: true) } }
 
-    func takeNews() -> News { news.withLock { exchange(&$0, with: News()) } }
+    func takeBacklog() -> Backlog { backlog.withLock { exchange(&$0, with: Backlog()) } }
 
-    private func add(_ change: (inout News) -> Void) {
+    private func add(_ change: (inout Backlog) -> Void) {
         guard isActive else { return }
-        let wasEmpty = news.withLock { news in
-            defer { change(&news) }
-            return news.isEmpty
+        let wasEmpty = backlog.withLock { backlog in
+            defer { change(&backlog) }
+            return backlog.isEmpty
         }
         if wasEmpty { wake() }
     }

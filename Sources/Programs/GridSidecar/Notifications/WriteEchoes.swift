@@ -1,12 +1,12 @@
 import GridVersioning
 
-/// Recognises the owners' news of writes that went through this node, of which its clients are told already.
+/// Recognises the owners' invalidations for writes that went through this node, of which its clients are told already.
 ///
-/// Such news may overtake the write's answer, so it waits while a write of its key is under way. Keys are named by their hashes.
+/// Such an invalidation may overtake the write's answer, so it waits while a write of its key is under way. Keys are named by their hashes.
 /// Forgetting anything here costs no more than a second invalidation.
 struct WriteEchoes: Sendable {
     /// A key that has changed elsewhere.
-    struct News: Hashable, Sendable {
+    struct Change: Hashable, Sendable {
         let hash: UInt64
         let version: Version
     }
@@ -15,7 +15,7 @@ struct WriteEchoes: Sendable {
         var pendingCount = 0
         /// The latest version that a write through this node has given it.
         var acknowledged: Version?
-        /// The latest version of which news waits.
+        /// The latest version whose invalidation waits.
         var held: Version?
         var isOld = false
 
@@ -32,28 +32,28 @@ struct WriteEchoes: Sendable {
         keys[hash]?.isOld = false
     }
 
-    /// Returns the news that has waited and is of another write; `version` is `nil` when this one was not applied.
-    mutating func endWrite(of hash: UInt64, as version: Version?) -> News? {
+    /// Returns the change that has waited and is of another write; `version` is `nil` when this one was not applied.
+    mutating func endWrite(of hash: UInt64, as version: Version?) -> Change? {
         guard var key = keys[hash] else { return nil }
         defer { keys[hash] = key }
         key.pendingCount = max(0, key.pendingCount - 1)
         if let version, !key.isEcho(version) { key.acknowledged = version }
         guard key.pendingCount == 0, let held = key.held.take(), !key.isEcho(held) else { return nil }
-        return News(hash: hash, version: held)
+        return Change(hash: hash, version: held)
     }
 
-    /// Returns whether clients are to be told of the news now.
-    mutating func admits(_ news: News) -> Bool {
-        guard let key = keys[news.hash] else { return true }
-        guard !key.isEcho(news.version) else { return false }
-        if key.pendingCount > 0 { keys[news.hash]?.held = max(key.held ?? news.version, news.version) }
+    /// Returns whether clients are to be told of the change now.
+    mutating func admits(_ change: Change) -> Bool {
+        guard let key = keys[change.hash] else { return true }
+        guard !key.isEcho(change.version) else { return false }
+        if key.pendingCount > 0 { keys[change.hash]?.held = max(key.held ?? change.version, change.version) }
         return key.pendingCount == 0
     }
 
-    /// Returns all news that waits, and forgets the keys that were not written since the call before.
-    mutating func age() -> [News] {
+    /// Returns all changes that wait, and forgets the keys that were not written since the call before.
+    mutating func age() -> [Change] {
         let waiting = keys.compactMap { hash, key in
-            key.held.flatMap { key.isEcho($0) ? nil : News(hash: hash, version: $0) }
+            key.held.flatMap { key.isEcho($0) ? nil : Change(hash: hash, version: $0) }
         }
         keys = keys.compactMapValues { key in
             key.isOld ? nil : Key(pendingCount: key.pendingCount, acknowledged: key.acknowledged, isOld: true)

@@ -92,7 +92,7 @@ extension LogEvent {
         )
     }
 
-    /// What an occurrence has in common with those that are not worth a line each, or `nil` when all of them are.
+    /// What an event has in common with those that are not worth a line each, or `nil` when all of them are.
     static func repeatedKind(of reported: NodeEvent) -> String? {
         switch reported {
         case .refused(let stranger):

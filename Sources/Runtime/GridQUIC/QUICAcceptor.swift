@@ -3,7 +3,7 @@ package import GridRuntime
 package import GridTLS
 
 /// Lets clients in that have to prove nothing, and that speak a protocol with many streams, such as HTTP/3.
-package final class QUICFuzzTarget: Sendable {
+package final class QUICAcceptor: Sendable {
     private let context: QUICContext
 
     /// Shows clients a certificate, in PEM, and has them speak `spoken`: a `cgrid_quic_protocol` that lives for ever.
