@@ -7,7 +7,7 @@ from Tests.System.manual.page import ROOT, Block, Command, Page, PageError
 SERVERS = (".ci/node", "swift run TwoMembers ")
 """Commands that the reader runs in a terminal of their own."""
 
-CLIENTS = ("redis-cli ", "swift run ")
+CLIENTS = ("redis-cli ", "swift run ", ".ci/program ")
 """Commands that the reader waits for."""
 
 CONSUMER = "swift run App"
