@@ -58,7 +58,7 @@ struct MistakeTests {
             ),
             (
                 "resp: {database_ttls: [\"16:5m\"]}",
-                "1:25: resp.database_ttls: expected a number from 1 to 15 and a duration, such as '1:10m', or 0 for "
+                "1:24: resp.database_ttls: expected a number from 1 to 15 and a duration, such as '1:10m', or 0 for "
                     + "none, found '16:5m'"
             ),
             (
