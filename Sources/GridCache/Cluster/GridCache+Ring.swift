@@ -38,25 +38,7 @@ extension GridCache {
     /// Which members own which keys.
     ///
     /// - Complexity: O(slots).
-    public var ring: Ring {
-        let table = replica.ownership.table
-        var sections: [Ring.Section] = []
-        var start = 0
-        var owners = OwnerList()
-        for index in 0..<KeySlot.count where table.ownerCount > 0 {
-            let next = table.owners(of: KeySlot(index: UInt16(index)))
-            if index > 0, next != owners {
-                sections.append(Ring.Section(slots: start...index - 1, owners: owners.map(Int.init)))
-                start = index
-            }
-            owners = next
-        }
-        if table.ownerCount > 0 {
-            sections.append(Ring.Section(slots: start...KeySlot.count - 1, owners: owners.map(Int.init)))
-        }
-        return Ring(
-            memberNames: table.members.map(\.id.name), sections: sections, fingerprint: table.fingerprint)
-    }
+    public var ring: Ring { Ring(replica.ownership.table) }
 
     /// Where `key` is kept, whether or not it has a value.
     public func placement(of key: some CacheBytes) -> Placement {
@@ -64,5 +46,26 @@ extension GridCache {
         let table = replica.ownership.table
         return Placement(
             slot: Int(slot.index), ownerNames: table.owners(of: slot).map { table.members[Int($0)].id.name })
+    }
+}
+
+extension GridCache.Ring {
+    fileprivate init(_ table: PlacementTable) {
+        var sections: [Section] = []
+        var start = 0
+        var owners = OwnerList()
+        for index in 0..<KeySlot.count where table.ownerCount > 0 {
+            let next = table.owners(of: KeySlot(index: UInt16(index)))
+            if index > 0, next != owners {
+                sections.append(Section(slots: start...index - 1, owners: owners.map(Int.init)))
+                start = index
+            }
+            owners = next
+        }
+        if table.ownerCount > 0 {
+            sections.append(Section(slots: start...KeySlot.count - 1, owners: owners.map(Int.init)))
+        }
+        self.init(
+            memberNames: table.members.map(\.id.name), sections: sections, fingerprint: table.fingerprint)
     }
 }

@@ -41,7 +41,7 @@ package struct ConfigurationLoader: Sendable {
     /// - Throws: Everything that is wrong. Combinations are checked when every single value is right.
     package func load() throws(ConfigurationProblems) -> ConfigurationOutcome {
         let flags = FlagScanner(arguments)
-        if flags.asksForFullHelp { return .print(Setting.helpText) }
+        if flags.asksForFullHelp { return .print(FullHelp.text) }
         if flags.asksForHelp { return .print(shortHelpText) }
         if flags.asksForVersion { return .print("gridcached \(programVersion)\n") }
         let variables = EnvironmentScanner(environment)
