@@ -33,7 +33,7 @@ package struct Violation: Hashable, Sendable {
         case bounded = "queues and connections stay bounded"
         case stability = "connections stay while the network is healthy"
         case expectation = "the run comes to what the scenario expects"
-        case endlessRun = "the cluster comes to rest"
+        case endlessRun = "the world comes to rest"
         case order = "a change that was acknowledged before another began takes effect before it"
         case conditional = "a conditional change sees every earlier change, and none is lost or applied twice"
         case ownWrites = "a node reads its own writes"
