@@ -4,7 +4,7 @@ package import GridWire
 
 /// One member's view of the cluster as a pure state machine: messages and deadlines in, effects out.
 ///
-/// It finds the cluster through seeds, notices members that fail, tells and hears news, and keeps contacting the
+/// It finds the cluster through seeds, detects failed members, gossips updates, and keeps contacting the
 /// dead, so that a healed partition heals the view without a restart. It performs no input or output and reads no
 /// clock; a driver feeds it:
 ///
@@ -16,8 +16,8 @@ package import GridWire
 ///
 /// Sources: Das, Gupta, Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group Membership
 /// Protocol" (DSN 2002); Dadgar, Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate Failure
-/// Detection" (2018). Added to them: epochs, views that are compared with every answer, several observers for a death,
-/// and the way back.
+/// Detection" (2018). This module adds epochs, a comparison of views with every answer, several observers for a death,
+/// and the rejoining of dead members.
 package struct Membership: ~Copyable {
     /// How many seeds may be given.
     package static let maximumSeedCount = 256
@@ -31,7 +31,7 @@ package struct Membership: ~Copyable {
     private var seeds: SeedContact
     private var standing: LocalStanding
 
-    /// Makes a member that knows nobody and is silent until it starts.
+    /// Makes a membership that knows only the local member and sends nothing until it is started.
     ///
     /// - Precondition: `local` is alive and `configuration` is valid.
     package init(local: Member, configuration: MembershipConfiguration, random: SeededRandom) {
@@ -60,7 +60,7 @@ package struct Membership: ~Copyable {
         reachedDeadline(at: now, into: &effects)
     }
 
-    /// Tells the others that this node leaves on purpose; it is silent once they have been told.
+    /// Announces that this node leaves gracefully; it stops gossiping once the announcement has spread.
     ///
     /// Repeated calls are harmless.
     package mutating func leave(at now: Instant, into effects: inout MembershipEffects) {
@@ -76,7 +76,7 @@ package struct Membership: ~Copyable {
         context.finish(into: &effects)
     }
 
-    /// Goes on as a new process of the same name, under `epoch` if that is higher than the present one.
+    /// Continues as a new process of the same name, with `epoch` or the current epoch plus one, whichever is higher.
     package mutating func renew(asEpoch epoch: UInt64, at now: Instant, into effects: inout MembershipEffects)
     {
         let former = local.id
@@ -88,7 +88,7 @@ package struct Membership: ~Copyable {
         context.finish(into: &effects)
     }
 
-    /// Changes what the node says about itself.
+    /// Changes the zone and weight that this node advertises.
     ///
     /// - Precondition: `weight` is positive and `zone` has at most 255 bytes.
     package mutating func describe(zone: String, weight: UInt16, at now: Instant) {
@@ -101,7 +101,7 @@ package struct Membership: ~Copyable {
         context.spread(MemberTable.localPlace)
     }
 
-    /// Reports where the host name of a seed was found; nowhere if the search failed.
+    /// Reports the addresses to which a seed's host name resolved; `targets` is empty if the lookup failed.
     package mutating func found(
         _ seed: NodeAddress, at targets: [NodeAddress], now: Instant, into effects: inout MembershipEffects
     ) {
@@ -118,14 +118,14 @@ package struct Membership: ~Copyable {
         return seeds.use(discovered: Array(addresses.prefix(Self.maximumSeedCount)), &context)
     }
 
-    /// The seeds at which no member has ever been known: where one runs, it has a cluster of its own.
+    /// Returns the seeds at which no member has ever been known; a node that runs at one of them is in a separate cluster.
     ///
-    /// A host name that stands for nobody else does not count.
+    /// A host name that resolves to no address other than this node's does not count.
     ///
     /// - Complexity: O(n) for each of them.
     package mutating func findStrangers() -> [NodeAddress] { seeds.findStrangers(in: context.table) }
 
-    /// Asks the member at `address` for the difference at once, because it was found to go by other members than this node.
+    /// Starts a push-pull exchange with the member at `address`, whose view the caller has found to differ, unless one was just started.
     package mutating func compareView(
         with address: NodeAddress, at now: Instant, into effects: inout MembershipEffects
     ) {
@@ -136,8 +136,8 @@ package struct Membership: ~Copyable {
 
     /// Takes a lost connection as a reason to probe the member there now.
     ///
-    /// It is never a verdict: the member may have closed an idle connection. `wasRefused`: whether its machine refused or reset
-    /// the connection, so that its process has probably ended.
+    /// A lost connection never declares a death, because the member may have closed an idle one. `wasRefused` means that its host
+    /// refused or reset the connection, so its process has probably exited.
     package mutating func hintUnreachable(
         _ address: NodeAddress, wasRefused: Bool, at now: Instant, into effects: inout MembershipEffects
     ) {
@@ -150,7 +150,7 @@ package struct Membership: ~Copyable {
         context.finish(into: &effects)
     }
 
-    /// The live ones of some members that this node has not heard itself since `instant`; it asks them for a sign of life.
+    /// Returns the live members among `ids` from which this node has received no message since `instant`, and probes them.
     package mutating func silentMembers(
         among ids: [NodeID], since instant: Instant, at now: Instant, into effects: inout MembershipEffects
     ) -> [NodeID] {
@@ -172,19 +172,19 @@ extension Membership {
     /// The parameters, which never change.
     package var configuration: MembershipConfiguration { context.configuration }
 
-    /// What has been done and met so far.
+    /// The counters of messages and events so far.
     package var statistics: MembershipStatistics { context.statistics }
 
-    /// What the node says about itself.
+    /// This node's own member record.
     package var local: Member { context.local }
 
-    /// How often the node has contradicted what others said of it.
+    /// This node's incarnation, which it raises to refute claims about itself.
     package var incarnation: UInt64 { context.local.incarnation }
 
     /// The process that runs under this node's name with a higher epoch; see ``MemberChange/replaced(_:previous:)``.
     package var successor: NodeID? { standing.successor }
 
-    /// Everyone who is known, in the order of their identities: the node itself, live, dead and gone members.
+    /// All known members in the order of their identities: this node, and the members that are live, dead or have left.
     ///
     /// - Complexity: O(n).
     package var members: [Member] { context.table.places.map { context.table[$0].member } }
@@ -201,13 +201,13 @@ extension Membership {
     /// Whether the node leaves or has left.
     package var isLeaving: Bool { context.isLeaving }
 
-    /// Whether others gave the node up and it stays away until it has been well for a while.
+    /// Whether this node is held down: it was declared dead, and rejoins only after its probes have succeeded for a while.
     package var isHeldDown: Bool { standing.isHeldDown }
 
-    /// Whether the node stays away and leaves its part to others; when nobody is left, it does all by itself.
+    /// Whether this node is held down and leaves its slots to other live members; without any, it serves all slots itself.
     package var isStandingBack: Bool { isHeldDown && liveMemberCount > 0 }
 
-    /// Whether the node leaves and everybody who could be told has been told.
+    /// Whether this node is leaving and has finished gossiping that, or has no live member left to notify.
     package var hasLeft: Bool {
         isLeaving && (context.table.liveCount == 0 || !context.gossip.hasNews(about: MemberTable.localPlace))
     }
@@ -221,7 +221,7 @@ extension Membership {
     /// Grows whenever ``viewHash`` changes, and costs nothing to ask for.
     package var viewRevision: UInt64 { context.table.revision }
 
-    /// Grows whenever more is learned of the capabilities of a member that is known.
+    /// Increases whenever this node learns of further capabilities of a known member.
     package var capabilityRevision: UInt64 { context.table.capabilityRevision }
 
     /// The round trip of the network to a member, once probes have measured it.
@@ -229,20 +229,20 @@ extension Membership {
         context.table.place(named: member.name).flatMap { context.table[$0].roundTrip.path }
     }
 
-    /// The same for the member that has answered a probe since the last call.
+    /// Returns and clears the round trip to the member that last answered a probe; `nil` if there is none since the last call.
     package mutating func takeMeasurement() -> (member: NodeID, roundTrip: Duration)? {
         prober.measurement.take()
     }
 
-    /// What operators look at.
+    /// The current status, for monitoring.
     package var condition: MembershipCondition {
         MembershipCondition(
             healthScore: context.health.score, rumorCount: context.gossip.rumorCount,
             suspicionCount: suspicions.count, isHeldDown: isHeldDown, isOnTrial: local.isOnTrial)
     }
 
-    /// Whether somebody is suspected whom several members do not reach, or was just now, so that it pays to wait before
-    /// slots are placed anew.
+    /// Whether a suspicion with several observers is pending or was refuted just now, so that it pays to wait before
+    /// recomputing the placement.
     package func expectsDeaths(at now: Instant) -> Bool {
         suspicions.hasSharedDoubt(in: context.table, within: configuration.probeInterval * 5, at: now)
     }
@@ -266,7 +266,7 @@ extension Membership {
 extension Membership {
     /// When ``reachedDeadline(at:into:)`` is due; `nil` when the node waits for nothing.
     ///
-    /// Reading changes nothing; it is mutating because a value of this size is copied as a whole to be borrowed.
+    /// The getter changes nothing; it is `mutating` because borrowing a value of this size would copy all of it.
     package var nextDeadline: Instant? {
         mutating get {
             let next = earliestDeadline()
@@ -307,17 +307,17 @@ extension Membership {
         return min(min(next, own), min(suspicions.deadline, context.table.nextExpiry))
     }
 
-    /// For how long work has been due, if that is so long that the node must have been held up.
+    /// How long the earliest deadline is overdue, if that is so long that this node must have stalled; otherwise `nil`.
     private mutating func stall() -> Duration? {
         let lateness = context.now.elapsed(since: earliestDeadline())
         return lateness >= context.configuration.minimumProbeTimeout ? lateness : nil
     }
 
-    /// Gives everybody more time when this node was held up: what they answered meanwhile has not been read.
+    /// Extends the pending timeouts after this node has stalled, because replies that arrived meanwhile have not been read yet.
     private mutating func forgiveStall() {
         guard context.configuration.isLifeguardEnabled, let lateness = stall() else { return }
         context.hearing.stalled(isLong: lateness >= context.configuration.suspicionTimeout, at: context.now)
-        // Answers to what others have asked for may have come meanwhile, and wait to be read.
+        // Answers to the probes that this node relays as a helper may also be waiting to be read.
         relays.postpone(by: lateness + context.configuration.minimumProbeTimeout)
         guard !prober.isIdle || suspicions.count > 0 else { return }
         context.statistics.stallCount += 1
@@ -334,7 +334,7 @@ extension Membership {
         if context.configuration.isLifeguardEnabled { prober.lookAround(max(2, probe.missedCount), &context) }
     }
 
-    /// Suspects the member at `place`, or adds to what is known of it: neither this node nor `others` reach it.
+    /// Suspects the member at `place`, or confirms its suspicion, with this node and `others` as observers.
     private mutating func accuse(_ place: Int, with others: AccuserSet) {
         let (member, now) = (context.table[place].member, context.now)
         guard member.state.isLive else { return }
@@ -358,7 +358,7 @@ extension Membership {
             context.hearing.silence(at: context.now) > context.configuration.probeInterval,
             let other = prober.helpers(besides: first, &context).first
         {
-            // Who finds others silent makes sure that it hears anybody.
+            // Before declaring a death, a node that has received nothing lately pings another member to check its own connectivity.
             context.send(.ping(sequence: context.takeSequence()), toMemberAt: other)
         }
         for place in due {
@@ -380,7 +380,7 @@ extension Membership {
 extension Membership {
     /// Handles a message that came from `address`; its bytes are untrusted.
     ///
-    /// `name`: the only one under which the peer may speak, if that is known.
+    /// `name` is the only sender name that the peer may use, if the caller knows it.
     ///
     /// - Throws: ``WireError`` when the message is damaged. Nothing but a count has changed then.
     package mutating func receive(
@@ -413,7 +413,7 @@ extension Membership {
         }
         var place = context.table.place(named: sender.id.name)
         heard(sender, at: place)
-        // Almost always a member says of itself what is known, and nothing of others.
+        // Fast path: almost always the sender's record is unchanged and the message has no claims.
         if !message.claims.isEmpty || place.map({ context.table[$0].member != sender }) ?? true {
             believe(MemberClaim(sender), from: isAnswerFromItsAddress(message) ? .resident : .subject)
             for claim in message.claims { believe(claim, from: message.content.claimSource) }
@@ -430,10 +430,10 @@ extension Membership {
         }
     }
 
-    /// Notes that this node hears another one, and forgives what it may have missed before.
+    /// Records a message from `sender`, and corrects what this node concluded while it was cut off.
     ///
-    /// Who heard nobody for a while could not hear refutations either. What it concluded meanwhile, it takes back: it was
-    /// the one that was cut off. Others would have told it otherwise.
+    /// A node that received nothing for a while also missed any refutations. So it extends its suspicions and retracts the deaths
+    /// that it declared meanwhile.
     ///
     /// `place`: where the sender is in the table, if it is known.
     private mutating func heard(_ sender: Member, at place: Int?) {
@@ -452,7 +452,7 @@ extension Membership {
         }
     }
 
-    /// Whether the sender answers a probe that was sent to the address that it says it has, whoever was meant.
+    /// Whether the message answers a probe that went to the sender's advertised address, even if the probe was for another member.
     private func isAnswerFromItsAddress(_ message: MembershipMessage) -> Bool {
         guard case .acknowledgement(let sequence, _, _) = message.content,
             let place = prober.place(probedWith: sequence)
@@ -460,7 +460,7 @@ extension Membership {
         return context.table[place].member.address == message.sender.address
     }
 
-    /// `place`: where the sender is in the table.
+    /// Acts on the content of a message and replies if needed; `place` is the sender's place in the table, if it is known.
     private mutating func answer(_ message: MembershipMessage, from address: NodeAddress, at place: Int?) {
         let (sender, now) = (message.sender, context.now)
         switch message.content {
@@ -483,7 +483,7 @@ extension Membership {
                 context.table[place].member.id == target,
                 context.table[place].isRefusing(at: now), prober.isAskingOthers(about: place)
             {
-                // This node is just finding out the same.
+                // The target has just refused this node's own connection too, so another ping is unnecessary.
                 return context.send(
                     .negativeAcknowledgement(sequence: sequence, wasRefused: true), to: address)
             }
@@ -508,7 +508,7 @@ extension Membership {
 // MARK: - Claims
 
 extension Membership {
-    /// Believes a claim if it takes precedence, and draws the consequences.
+    /// Screens a claim, and then ignores it, verifies it by a probe, refutes it or merges it into the view.
     private mutating func believe(_ claim: MemberClaim, from source: ClaimSource) {
         switch screen.rule(on: claim, from: source, &context) {
         case .ignore: break
@@ -518,7 +518,7 @@ extension Membership {
             if let holder {
                 let departure = MemberClaim(context.table[holder].member.changed(to: .left))
                 guard case .changed(_, let previous) = context.table.merge(departure, at: context.now) else {
-                    // Cannot be: "left" takes precedence. The claims of peers lead here, so it is refused and not fatal.
+                    // Unreachable, because "left" takes precedence. Peer input leads here, so reject the claim instead of trapping.
                     return context.statistics.addressConflictCount += 1
                 }
                 viewChanged(at: holder, from: previous, because: .reported)
@@ -540,7 +540,7 @@ extension Membership {
         case .inserted(let place, let forgotten):
             if let forgotten { seeds.forgot(forgotten, in: context.table) }
             viewChanged(at: place, from: nil, because: source.reason)
-            // A tombstone of a stranger is no news: nobody here ever counted on it.
+            // The death or departure of a member that this node never knew is not gossiped.
             if claim.member.state.isLive, source != .list || context.gossip.rumorCount < Gossip.busyRumorCount
             {
                 context.spread(place)
@@ -572,7 +572,7 @@ extension Membership {
             context.emit(.changed(change))
         }
         if let previous, hasMoved, previous.id != member.id {
-            // Once it is a move; when it goes to and fro, two processes drive each other away.
+            // A single change of address is a move; repeated changes mean that two processes with one name keep replacing each other.
             screen.noticeContest(of: place, by: previous, &context)
         }
     }

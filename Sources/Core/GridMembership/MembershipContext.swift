@@ -1,7 +1,7 @@
 import GridDeterminism
 import GridIdentity
 
-/// What the components of a ``Membership`` share: the view, the time of the current call, and the way out for messages.
+/// What the components of a ``Membership`` share: the view, the time of the current call, and the buffer for outgoing effects.
 ///
 /// No component knows another one's state. Each gets the context for one operation, and returns what concerns the others.
 struct MembershipContext: ~Copyable {
@@ -14,10 +14,10 @@ struct MembershipContext: ~Copyable {
     var random: SeededRandom
     var statistics = MembershipStatistics()
 
-    /// Those of the current call.
+    /// The effects of the current call.
     private var effects = MembershipEffects()
     private var nextSequence: UInt32
-    /// What this node says about itself, as it is sent with every message.
+    /// This node's encoded member record, which is sent with every message.
     private var introduction: [UInt8]
 
     init(local: Member, configuration: MembershipConfiguration, random: SeededRandom) {
@@ -32,7 +32,7 @@ struct MembershipContext: ~Copyable {
         nextSequence = UInt32(truncatingIfNeeded: self.random.next())
     }
 
-    /// What the node says about itself.
+    /// This node's own member record.
     var local: Member {
         _read { yield table[MemberTable.localPlace].member }
         set {
@@ -43,7 +43,7 @@ struct MembershipContext: ~Copyable {
 
     var isLeaving: Bool { local.state == .left }
 
-    /// Notes that there is news about the member at a place, and lets it be told soon.
+    /// Queues the current state of the member at `place` for gossip.
     mutating func spread(_ place: Int) {
         gossip.insert(place, isSuspicion: table[place].member.state == .suspect, at: now)
     }
@@ -61,22 +61,22 @@ struct MembershipContext: ~Copyable {
 
     // MARK: Sending
 
-    /// Tells news to these members, as long as there is some.
+    /// Runs a gossip round: sends a message to each of these members while updates remain.
     mutating func tellNews(to places: [Int]) {
         for place in places where gossip.rumorCount > 0 { send(.gossip, toMemberAt: place) }
         gossip.endRound(hadListeners: !places.isEmpty, at: now)
     }
 
-    /// Sends a message, with as much news as fits, to the member at `place`.
+    /// Sends a message to the member at `place`, piggybacking as many updates as fit.
     mutating func send(_ content: MembershipMessage.Content, toMemberAt place: Int) {
         send(content, to: table[place].member.address, about: place)
     }
 
-    /// Sends a message with as much news as fits.
+    /// Sends a message, piggybacking as many updates as fit.
     ///
-    /// When the member at `subject`, mostly the receiver, is not plainly alive in this node's eyes, that is told before
-    /// anything else. Thus a member learns of a suspicion from whoever talks to it, in time to refute. The same goes for
-    /// what is believed about it if the receiver `isOutdated`.
+    /// If the member at `subject`, usually the receiver, is not alive in this node's view, the claim about it goes first. A member
+    /// thus learns of a suspicion from any node that contacts it, in time to refute. The claim also goes first if `isOutdated`,
+    /// which means that the receiver's own record is out of date.
     ///
     /// Source: Dadgar, Phillips, Currey, "Lifeguard" (2018), section IV-C, "buddy system".
     mutating func send(
@@ -89,7 +89,7 @@ struct MembershipContext: ~Copyable {
         send(content, claims, to: address)
     }
 
-    /// Sends a message with these claims and no news.
+    /// Sends a message with exactly these claims, without piggybacked updates.
     mutating func send(_ content: MembershipMessage.Content, _ claims: ClaimsWriter, to address: NodeAddress)
     {
         let payload = MembershipMessage.encoded(sender: introduction, content, claims)

@@ -2,9 +2,9 @@ package import GridIdentity
 
 /// What the driver must do for a ``Membership``.
 package enum MembershipEffect: Hashable, Sendable {
-    /// Send a message to whoever listens at an address. It may get lost.
+    /// Send a message to an address; delivery is not guaranteed.
     case send([UInt8], to: NodeAddress)
-    /// Whoever connected from an address, as it said, may not be who listens there: send over no such connection.
+    /// Stop sending over inbound connections that claim this address, because their peer may not be the process that listens there.
     case distrust(NodeAddress)
     /// Look up the host name of a seed, and report with ``Membership/found(_:at:now:into:)``.
     case lookUp(NodeAddress)

@@ -1,4 +1,4 @@
-/// What a ``Membership`` has done and met since it was made; every count only grows.
+/// The counters of a ``Membership`` since it was created, which only increase.
 package struct MembershipStatistics: Hashable, Sendable {
     /// Messages sent, of all kinds.
     package internal(set) var sentMessageCount: UInt64 = 0
@@ -22,19 +22,19 @@ package struct MembershipStatistics: Hashable, Sendable {
     package internal(set) var refutationCount: UInt64 = 0
     /// Times the local node took an epoch above that of a former process, whose clock was ahead.
     package internal(set) var renewalCount: UInt64 = 0
-    /// Members that were declared dead here because their suspicion ended.
+    /// Members that this node declared dead because their suspicion timed out.
     package internal(set) var declaredDeathCount: UInt64 = 0
-    /// Times the local node was held up for so long that it gave all others more time.
+    /// Times this node stalled for so long that it extended its probe and suspicion timeouts.
     package internal(set) var stallCount: UInt64 = 0
-    /// Times the local node stayed away for a while after others had given it up.
+    /// Times this node held itself down after it was declared dead.
     package internal(set) var holdDownCount: UInt64 = 0
-    /// Exchanges of what this node and another one see differently.
+    /// Push-pull exchanges that this node started.
     package internal(set) var comparisonCount: UInt64 = 0
-    /// Messages from a process whose name another process with a higher epoch, or the same, has.
+    /// Messages and claims that showed two processes using the same name or address.
     package internal(set) var nameConflictCount: UInt64 = 0
     /// Claims refused because a newer node has the address.
     package internal(set) var addressConflictCount: UInt64 = 0
-    /// Claims that nobody can have come to say in good order.
+    /// Claims rejected for an implausibly high incarnation, and messages rejected because the peer may not use the sender's name.
     package internal(set) var implausibleClaimCount: UInt64 = 0
     /// Members refused because the list is full.
     package internal(set) var refusedMemberCount: UInt64 = 0
@@ -42,17 +42,17 @@ package struct MembershipStatistics: Hashable, Sendable {
     package init() {}
 }
 
-/// How a ``Membership`` is at the moment.
+/// The current status of a ``Membership``.
 package struct MembershipCondition: Hashable, Sendable {
-    /// How unwell the node takes itself to be, from 0 to ``LocalHealth/worstScore``.
+    /// The node's local health, from 0 (healthy) to ``LocalHealth/worstScore``.
     package var healthScore = 0
-    /// About how many members there is news to tell.
+    /// The number of members with an update waiting to be gossiped.
     package var rumorCount = 0
     /// How many members are suspected.
     package var suspicionCount = 0
-    /// Whether others gave the node up and it stays away until it has been well for a while.
+    /// Whether the node is held down: it was declared dead, and rejoins only after its probes have succeeded for a while.
     package var isHeldDown = false
-    /// Whether the node owns nothing yet, because processes of its name keep ending.
+    /// Whether the node is quarantined and owns no slots, because processes of its name keep crashing.
     package var isOnTrial = false
 
     package init(

@@ -3,17 +3,17 @@ private import GridDeterminism
 // Logarithms in integers, so that every platform agrees bit for bit.
 
 extension MembershipConfiguration {
-    /// How long a suspected member has to refute: the base times max(1, log10 of the live members), and up to
-    /// ``unconfirmedSuspicionFactor`` times as long while few have confirmed that they do not reach it.
+    /// How long a suspected member has to refute: the base timeout times max(1, log10 of the live member count), and up to
+    /// ``unconfirmedSuspicionFactor`` times as long while few observers have failed to reach it.
     ///
-    /// News reaches everyone in a number of rounds that grows with the logarithm of the cluster, so the time to
-    /// answer to news must grow likewise. With each of the first confirmations the time shrinks logarithmically.
+    /// The number of gossip rounds that an update needs grows with the logarithm of the cluster size, so the time to refute
+    /// must grow likewise. With each of the first confirmations the timeout shrinks logarithmically.
     ///
     /// Source: Dadgar, Phillips, Currey, "Lifeguard" (2018), section IV-B.
     package func suspicionTimeout(liveMemberCount: Int, accusers: AccuserSet) -> Duration {
         let scale = max(1 << 16, Self.decimalLogarithm(of: liveMemberCount))
         guard isLifeguardEnabled else { return suspicionTimeout.scaled(by: scale) }
-        // Everybody but the suspected one can accuse.
+        // Every live member except the suspect can be an observer.
         let needed = min(AccuserSet.capacity, max(1, liveMemberCount - 1))
         if accusers.refusedCount >= max(2, min(3, needed)) {
             return min(refusalTimeout, suspicionTimeout)
@@ -26,10 +26,10 @@ extension MembershipConfiguration {
         return suspicionTimeout.scaled(by: (scale * ((1 << 16) + surplus)) >> 16)
     }
 
-    /// How often one member passes one piece of news on: the multiplier times ⌈log2(N + 1)⌉.
+    /// How many times a member gossips one update: the multiplier times ⌈log2(N + 1)⌉.
     ///
-    /// With a multiplier of 3 and a fan-out of 3, news reaches every one of 32 and more members in virtually all
-    /// cases even when 30 % of the messages are lost.
+    /// With a multiplier of 3 and a fan-out of 3, an update reaches every member of a cluster of 32 or more in virtually all
+    /// cases, even when 30 % of the messages are lost.
     package func transmissionLimit(liveMemberCount: Int) -> Int {
         precondition(liveMemberCount >= 1, "a cluster has at least one member: \(liveMemberCount)")
         // ⌈log2(n + 1)⌉ is the number of binary digits of n.

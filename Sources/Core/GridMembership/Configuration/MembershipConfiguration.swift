@@ -3,38 +3,38 @@
 /// The initial values are those of ``MembershipProfile/lan``. Set what you need, then ``validate()`` the whole value
 /// once.
 package struct MembershipConfiguration: Hashable, Sendable {
-    /// How often a member probes one other: at least three round trips.
+    /// How often a node probes one other member; the interval should be at least three round trips.
     package var probeInterval: Duration = .seconds(1)
     /// How long a whole probe takes at most before its target is suspected; after half of it, other members are asked
     /// to try.
     package var failureTimeout: Duration = .seconds(1)
     /// How long a probe waits for a direct answer at least, however fast the target usually answers.
     package var minimumProbeTimeout: Duration = .milliseconds(100)
-    /// How many other members are asked to try.
+    /// How many helpers are asked to probe a member that does not answer directly.
     package var indirectProbeCount = 3
 
     /// How long a suspected member has to refute at least, in a cluster of up to ten; see
     /// ``suspicionTimeout(liveMemberCount:accusers:)``.
     ///
-    /// Whoever is silent for a shorter time is not declared dead.
+    /// A member that is silent for a shorter time is not declared dead.
     package var suspicionTimeout: Duration = .milliseconds(1_500)
-    /// How many times as long it takes when nobody confirms the suspicion.
+    /// The factor by which the suspicion timeout is longer when no other observer confirms the suspicion.
     package var unconfirmedSuspicionFactor = 3
-    /// How long a member has to refute whose machine refused or reset the connections of three others.
+    /// How long a suspected member has to refute when its host has refused or reset the connections of three observers.
     package var refusalTimeout: Duration = .milliseconds(200)
 
-    /// How often news is told while there is some.
+    /// The interval between gossip rounds while there are updates to spread.
     package var gossipInterval: Duration = .milliseconds(200)
-    /// How many members are told each time.
+    /// How many members receive gossip in each round.
     package var gossipFanout = 3
-    /// Scales how often one piece of news is passed on; see ``transmissionLimit(liveMemberCount:)``.
+    /// Scales how many times one update is gossiped; see ``transmissionLimit(liveMemberCount:)``.
     package var transmissionMultiplier = 3
-    /// About how many members there may be news at the same time; comparing views makes up for the rest.
+    /// The maximum number of members with an update waiting to be gossiped; push-pull exchanges repair what is dropped.
     package var maximumRumorCount = 512
-    /// How large a message other than an exchange of differences may grow by adding news to it.
+    /// The size up to which updates are piggybacked on a message; push-pull messages may be larger.
     package var maximumMessageByteCount = 1_400
 
-    /// How often a member that sees others than its peers do asks one of them for the difference.
+    /// The minimum interval between the push-pull exchanges that a node starts because its view differs from a peer's.
     package var comparisonInterval: Duration = .seconds(1)
     /// How long the first attempt to join waits for an answer; later attempts wait longer.
     package var joinRetryInterval: Duration = .seconds(1)
@@ -45,19 +45,19 @@ package struct MembershipConfiguration: Hashable, Sendable {
     package var reconnectInterval: Duration = .seconds(2)
     /// The longest pause between contacts of dead members and missing seeds.
     package var maximumReconnectInterval: Duration = .seconds(10)
-    /// How long a dead member is remembered and contacted; afterwards only the address is, for ever.
+    /// How long a dead member is remembered and contacted; afterwards only its address is, while it is among the last 32.
     package var deadMemberRetention: Duration = .seconds(24 * 60 * 60)
 
-    /// How long a node that keeps failing has to be well before it comes back; doubles each time up to
+    /// How long the probes of a flapping node must succeed before it rejoins; doubles with each hold-down, up to
     /// ``maximumHoldDown``.
     package var holdDown: Duration = .seconds(30)
     package var maximumHoldDown: Duration = .seconds(600)
 
     /// How many members are known at most, the dead ones included.
     package var maximumMemberCount = 4_096
-    /// Whether the node minds its own health, waits for independent observers, and tells suspects first.
+    /// Whether the node tracks its local health, waits for independent observers, and notifies suspected members first.
     ///
-    /// Off, it is plain SWIM: for measuring what these are worth.
+    /// With `false` the protocol is plain SWIM, which serves to measure the benefit of these extensions.
     package var isLifeguardEnabled = true
 
     package init() {}
@@ -89,7 +89,7 @@ package struct InvalidMembershipConfiguration: Error, Hashable, Sendable {
 }
 
 extension MembershipConfiguration {
-    /// How long a probe waits for a direct answer: as long as almost all answers take, threefold, within limits.
+    /// How long a probe waits for a direct answer: three times the usual upper bound of the round trip, within limits.
     package func directTimeout(for roundTrip: RoundTripEstimate) -> Duration {
         let longest = failureTimeout / 2
         guard isLifeguardEnabled, roundTrip.isKnown else { return longest }
@@ -140,7 +140,7 @@ extension MembershipConfiguration {
         ]
     }
 
-    /// Settings that must not exceed others.
+    /// The settings that must not exceed another setting, each with that limit.
     private var orders: [(String, Duration, String, Duration)] {
         [
             ("failureTimeout", failureTimeout, "probeInterval", probeInterval),

@@ -6,13 +6,13 @@ package enum MembershipProfile: String, Hashable, Sendable, CaseIterable {
     case wan
     /// One machine, or one rack: fast answers, few members.
     case local
-    /// One data centre whose members may be given up after a short pause, for the sake of fast detection.
+    /// One data centre, with fast failure detection at the risk that a member is declared dead after a short pause.
     case fast
 
     /// The default for how long a read may take; it has room for five round trips, and for a silent owner.
     package var readTimeout: Duration { self == .wan ? .seconds(1) : .milliseconds(500) }
 
-    /// The same for a write, which may have to wait for a silent primary twice.
+    /// The default timeout of a write, which may have to wait for a silent primary twice.
     package var writeTimeout: Duration { readTimeout * 2 }
 
     package var configuration: MembershipConfiguration {

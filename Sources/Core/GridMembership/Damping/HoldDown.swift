@@ -1,34 +1,32 @@
 import GridDeterminism
 
-/// How a node comes back that others gave up: at once, unless it keeps failing.
+/// Flap damping: decides whether this node rejoins at once after it was declared dead, or is held down first.
 ///
-/// One long pause is forgiven at once. But a node that hears and is not heard, or the other way round, that misses most
-/// answers itself, or that dies again and again, would come back only to fail: every time slots change owners, at
-/// everybody else's cost. Such a node stays away until all its own probes have been answered for a while, longer each
-/// time. After a partition nobody is to blame: two sides that gave each other up come back to each other at once, however
-/// often it happens. But who alone is cut off from all others again and again has a bad link.
+/// After a single long pause the node rejoins at once. But if its network works in one direction only, it misses most replies,
+/// or it is declared dead repeatedly, it would soon fail again, and each failure moves slots. Such a node is held down until
+/// its own probes have succeeded for a period that doubles each time. A partition is no node's fault: two sides that declared
+/// each other dead rejoin at once, however often it happens. But a single node that is repeatedly isolated has a bad link.
 ///
-/// The node decides this about itself. So all others believe the same about it, as they do about everything else that
-/// only the node can say.
+/// The node decides this about itself and the other members accept its decision, so their views stay the same.
 struct HoldDown: Sendable {
-    /// So many suspicions within ``refutationWindow``, each confirmed by several members, and the node stops contradicting.
+    /// The node stops refuting after this many suspicions within ``refutationWindow``, counting only those with several observers.
     private static let maximumRefutationCount = 6
     private static let refutationWindow = Duration.seconds(30)
-    /// Suspicions that follow each other so closely come of one outage, after which connections resume one by one.
+    /// Suspicions within this time count as one, because connections resume one by one after an outage.
     private static let recoveryTime = Duration.milliseconds(1_500)
-    /// So many deaths are forgiven at once, each within ``deathMemory`` of the last return.
+    /// How many deaths, each within ``deathMemory`` of the previous return, are allowed without a hold-down.
     private static let forgivenDeathCount = 2
     private static let deathMemory = Duration.seconds(600)
 
-    /// By when everybody must have heard a contradiction.
+    /// The time within which a refutation should have reached every member.
     private static let spreadingTime = Duration.seconds(3)
-    /// How many verdicts that should be out of date show that the node is not heard.
+    /// How many outdated reports of this node's death show that its messages do not reach the other members.
     private static let oldVerdictLimit = 3
 
     private let shortest: Duration
     private let longest: Duration
     private var refutations: [Instant] = []
-    /// The latest of the node's incarnations that others are known to have given up.
+    /// The highest incarnation in which this node is known to have been declared dead.
     private var latestDeadIncarnation: UInt64?
     /// When the node last died or came back.
     private var lastTurnAt: Instant?
@@ -36,7 +34,7 @@ struct HoldDown: Sendable {
     private var contradictedAt = Instant.zero
     private var oldVerdictCount = 0
     private var answeredAt = Instant.zero
-    /// How long the node has to be well, if it is held down.
+    /// The length of the current or most recent hold-down.
     private var pause: Duration?
     /// When the node comes back if its probes are answered; `nil` when it is not held down.
     private(set) var endsAt: Instant?
@@ -46,7 +44,7 @@ struct HoldDown: Sendable {
         self.longest = longest
     }
 
-    /// Whether the node may contradict one more suspicion that several members share.
+    /// Counts a refutation of a suspicion that has several observers; returns `false` if the node has used up its refutations.
     mutating func mayRefute(at now: Instant) -> Bool {
         refutations.removeAll { now.elapsed(since: $0) > Self.refutationWindow }
         if let last = refutations.last, now.elapsed(since: last) < Self.recoveryTime { return true }
@@ -55,10 +53,10 @@ struct HoldDown: Sendable {
         return true
     }
 
-    /// Others gave the node up as it was in `incarnation`; returns whether it may come back at once.
+    /// Records that this node was declared dead in `incarnation`; returns whether it may rejoin at once.
     ///
-    /// Each incarnation counts once, however often and late the node hears of it. `isDeaf`: whether its way in or out is
-    /// known to be broken. `isStruggling`: whether it misses answers itself. `isPartition`: whether it gave up the others, too.
+    /// Each incarnation counts once, however often or late it is reported. `isDeaf`: this node's network works in one direction only.
+    /// `isStruggling`: this node misses many replies. `isPartition`: this node had declared the other members dead too.
     mutating func hearOfDeath(
         of incarnation: UInt64, isDeaf: Bool, isStruggling: Bool, isPartition: Bool, at now: Instant
     ) -> Bool {
@@ -68,7 +66,7 @@ struct HoldDown: Sendable {
         return begin(isUnwell: isDeaf || isStruggling, at: now)
     }
 
-    /// Returns whether the node may come back at once.
+    /// Counts a death and starts a hold-down if one is needed; returns whether the node may rejoin at once.
     private mutating func begin(isUnwell: Bool, at now: Instant) -> Bool {
         if let lastTurnAt, now.elapsed(since: lastTurnAt) > Self.deathMemory {
             deathCount = 0
@@ -84,12 +82,12 @@ struct HoldDown: Sendable {
         return false
     }
 
-    /// A probe of this node was not answered by anybody: the time begins anew.
+    /// Restarts a running hold-down, because a probe of this node has missed replies.
     mutating func probeFailed(at now: Instant) {
         if endsAt != nil, let pause { endsAt = now + pause }
     }
 
-    /// The node comes back; it was dead as `incarnation`, and others may still say so.
+    /// Ends the hold-down; further reports that this node is dead in `incarnation` do not count as a new death.
     mutating func end(as incarnation: UInt64, at now: Instant) {
         latestDeadIncarnation = max(latestDeadIncarnation ?? 0, incarnation)
         endsAt = nil
@@ -100,27 +98,26 @@ struct HoldDown: Sendable {
 
     // MARK: Whether the node is heard
 
-    /// The node has contradicted what others say about it.
+    /// Records that this node has refuted a claim about itself.
     mutating func contradicted(at now: Instant) {
         contradictedAt = now
         oldVerdictCount = 0
     }
 
-    /// Somebody has answered the node, so it is heard.
+    /// Records that a peer has answered a ping, which proves that this node's messages arrive.
     mutating func wasAnswered(at now: Instant) {
         answeredAt = now
         oldVerdictCount = 0
     }
 
-    /// Puts off the return when the node was not answered within `duration`: it must be well at the end, too.
+    /// Extends the hold-down if no ping of this node was answered within `duration`, because the node must be healthy when it ends.
     mutating func requireAnswer(within duration: Duration, at now: Instant) {
         if endsAt != nil, now.elapsed(since: answeredAt) > duration { endsAt = now + duration }
     }
 
-    /// Others still give the node up although it has contradicted them; returns whether it has to conclude that it is not
-    /// heard, and stays away from now on.
+    /// Counts a report that this node is dead in an incarnation that it has refuted; returns `true` if that starts a hold-down.
     ///
-    /// Who is answered is heard, and what it hears is old news.
+    /// Repeated reports show that the node's messages are lost. While its pings are answered, they are only stale gossip.
     mutating func heardOldVerdict(at now: Instant) -> Bool {
         guard now.elapsed(since: contradictedAt) >= Self.spreadingTime,
             now.elapsed(since: answeredAt) >= Self.spreadingTime

@@ -1,11 +1,11 @@
 import GridDeterminism
 import GridIdentity
 
-/// How this node answers what others say about it: it contradicts, stays away, goes on trial, or takes a new epoch.
+/// This node's reaction to claims about itself: refutation, hold-down, quarantine (``Trial``) or a new epoch.
 struct LocalStanding {
-    /// For how long after its first contact a node hears of former processes that nobody has missed yet.
+    /// For how long after its first contact this node takes a live member with its name and address for its predecessor.
     private static let renewalTime = Duration.seconds(10)
-    /// How often a node takes a new epoch: when two processes do share an address, they must not outbid each other for ever.
+    /// Limits how often a node takes a new epoch, so that two processes with one address do not raise their epochs for ever.
     private static let maximumRenewalCount: UInt64 = 8
 
     private var holdDown: HoldDown
@@ -24,22 +24,22 @@ struct LocalStanding {
 
     mutating func wasAnswered(at now: Instant) { holdDown.wasAnswered(at: now) }
 
-    /// Learns from a probe that failed how well this node hears.
+    /// Updates the hold-down and the local health after a failed probe in which `missedCount` expected replies did not arrive.
     mutating func probeFailed(missedCount: Int, _ context: inout MembershipContext) {
         if missedCount > 0 { holdDown.probeFailed(at: context.now) }
         guard context.configuration.isLifeguardEnabled else { return }
-        // That all who were asked answer in time shows that this node hears well.
+        // If every helper replied in time, this node's own connectivity is good.
         if missedCount > 0 { context.health.worsen(by: missedCount) } else { context.health.improve() }
     }
 
-    /// Whether the node may find others at fault.
+    /// Whether this node may suspect other members and declare them dead.
     ///
-    /// Who is held down has to find out about itself. But when nobody is heard for as long as that takes, it may be the last.
+    /// A held-down node may not, unless it has received nothing for the length of a hold-down: then it may be the last one running.
     func mayJudge(_ context: borrowing MembershipContext) -> Bool {
         !isHeldDown || context.hearing.silence(at: context.now) > context.configuration.holdDown
     }
 
-    /// Answers a claim about the name of this node; `isBehind`: whether the node is late with its own work.
+    /// Reacts to a claim about this node's name; `isBehind` means that this node has stalled and its timers are overdue.
     mutating func defend(
         against claim: MemberClaim, from source: ClaimSource, isBehind: Bool,
         _ context: inout MembershipContext
@@ -50,7 +50,7 @@ struct LocalStanding {
             guard member.state.isDead, member.id == local.id, local.state == .alive,
                 context.configuration.isLifeguardEnabled
             else { return }
-            // The node may have contradicted a suspicion before it hears that others had given it up meanwhile.
+            // This node may have refuted a suspicion before learning that other members had already declared it dead.
             if !mayReturn(after: member.incarnation, isDeaf: false, context) {
                 stayAway(as: local.incarnation, because: .reported, &context)
             } else if holdDown.heardOldVerdict(at: now) {
@@ -71,7 +71,7 @@ struct LocalStanding {
             }
         case .dead, .deaf:
             guard !isHeldDown else {
-                // The beginning of a trial may just have raised it.
+                // Starting a quarantine above may already have raised the incarnation.
                 return context.local.incarnation = max(context.local.incarnation, member.incarnation)
             }
             let isDeaf = member.state == .deaf
@@ -88,19 +88,19 @@ struct LocalStanding {
         speakUp(above: member.incarnation, &context)
     }
 
-    /// Takes part again when the time of staying away is over, and takes slots when that of the trial is.
+    /// Ends the hold-down and the quarantine when their times are over, and announces the change.
     mutating func reachedDeadline(_ context: inout MembershipContext) {
         if let end = holdDown.endsAt { endHoldDown(dueAt: end, &context) }
         guard let end = trial.endsAt, end <= context.now else { return }
         trial.end()
         context.local.isOnTrial = false
-        // Who is held down as well says so when it comes back.
+        // A node that is also held down announces the end of its quarantine when it rejoins.
         guard !isHeldDown else { return }
         speakUp(above: context.local.incarnation, &context)
         context.emit(.changed(.updated(context.local)))
     }
 
-    /// Gives way to a successor, or takes an epoch above that of a former process, whose place the node would not get otherwise.
+    /// Handles a higher epoch of this node's name: records a successor, or takes an epoch above a predecessor's to replace it.
     private mutating func meetLaterEpoch(
         _ member: Member, from source: ClaimSource, _ context: inout MembershipContext
     ) {
@@ -116,11 +116,10 @@ struct LocalStanding {
         }
     }
 
-    /// Whether a process of this node's name that is said to have started later is a former one, which went by a clock that
-    /// was ahead.
+    /// Whether `member`, which has this node's name and a higher epoch, is a predecessor whose clock was ahead.
     ///
-    /// Others have noticed the end of one that is dead or has left. Of one that they have not missed yet they tell a node that
-    /// begins to listen at the same address; later it must be a successor.
+    /// It is if it is dead or has left. If the cluster still considers it live, it must have this node's address and be reported
+    /// soon after this node's first contact; otherwise it is a successor.
     private func isFormerProcess(_ member: Member, _ context: borrowing MembershipContext) -> Bool {
         guard context.statistics.renewalCount < Self.maximumRenewalCount else { return false }
         guard member.state.isLive else { return true }
@@ -128,7 +127,7 @@ struct LocalStanding {
         return member.address == context.local.address && sinceContact < Self.renewalTime
     }
 
-    /// Others gave the node up as it was in `incarnation`; returns whether it may come back at once.
+    /// Records that this node was declared dead in `incarnation`; returns whether it may rejoin at once.
     private mutating func mayReturn(
         after incarnation: UInt64, isDeaf: Bool, _ context: borrowing MembershipContext
     ) -> Bool {
@@ -137,22 +136,22 @@ struct LocalStanding {
             isPartition: context.hearing.isReunited(at: context.now), at: context.now)
     }
 
-    /// Whether the node misses many answers, and not just because it, or a large part of the cluster, was held up or cut off.
+    /// Whether this node misses many replies, other than because it or a large part of the cluster was stalled or cut off.
     ///
-    /// Then nothing has changed since others gave it up, and it would be given up again.
+    /// If so, the cause of its death persists, and it would be declared dead again.
     private func isStruggling(_ context: borrowing MembershipContext) -> Bool {
         let (table, now) = (context.table, context.now)
         return context.health.score * 2 >= LocalHealth.worstScore && !context.hearing.wasInterrupted(at: now)
             && table.countDeaths(until: now, within: Hearing.forgivenessTime) * 4 < table.liveCount
     }
 
-    /// Says something that takes precedence over everything that is believed about this node.
+    /// Raises this node's incarnation above `incarnation` and gossips it, which overrides earlier claims about this node.
     private func speakUp(above incarnation: UInt64, _ context: inout MembershipContext) {
         context.local.incarnation = min(incarnation + 1, Member.maximumIncarnation)
         context.spread(MemberTable.localPlace)
     }
 
-    /// Accepts that others have given this node up, until it has been well for a while.
+    /// Marks this node as dead in its own view for the hold-down, and gossips that.
     private func stayAway(
         as incarnation: UInt64, because reason: MemberChange.Reason, _ context: inout MembershipContext
     ) {
@@ -167,7 +166,7 @@ struct LocalStanding {
 
     private mutating func endHoldDown(dueAt end: Instant, _ context: inout MembershipContext) {
         let now = context.now
-        // There is nobody left whom the return could disturb, unless this node just does not hear them.
+        // With no live member left, rejoining disturbs no one, unless the members only seem dead because this node is cut off.
         let isAlone = context.table.liveCount == 0 && context.table.blindlyGivenUp.isEmpty
         guard end <= now || isAlone else { return }
         if !isAlone { holdDown.requireAnswer(within: context.configuration.probeInterval * 2, at: now) }
@@ -179,7 +178,7 @@ struct LocalStanding {
         context.emit(.changed(.returned(context.local)))
     }
 
-    /// Accepts that others remember how often processes of this node's name have ended, as they say in `claim`.
+    /// Starts the quarantine that other members have imposed in `claim`, because processes of this node's name keep crashing.
     private mutating func beginTrial(as claim: Member, _ context: inout MembershipContext) {
         context.local.relapseCount = claim.relapseCount
         context.local.isOnTrial = trial.begin(

@@ -1,27 +1,27 @@
 import GridDeterminism
 
-/// The time in which a new process owns nothing, because processes of its name keep ending.
+/// The quarantine of a process in a crash loop, during which it owns no slots.
 ///
-/// A process that is started again and again, and ends after some seconds, would take over slots and lose them each
-/// time, at everybody else's cost. It knows nothing of its former lives, but the others remember its name. Who left in good order
-/// may come back as often as it likes, and coming back twice after a crash is forgiven. From the third time on, whoever remembers says that the process is on
-/// trial, as it would say that it is suspected. Such a member talks, is probed and serves requests, but owns nothing.
-/// It says itself when that is over: once it has run for a while, twice as long after each relapse.
+/// A process that keeps crashing after a few seconds would gain and lose slots each time. It cannot remember its earlier runs, so
+/// the other members count the restarts of its name. Restarts after a graceful leave do not count, and two after a crash are
+/// allowed. Each further one is a *relapse*: a member that has counted it gossips that the process is quarantined ("on trial"), as
+/// it would gossip a suspicion. A quarantined member still gossips, is probed and serves requests. It announces the end of the
+/// quarantine itself, once it has run for a period that doubles with each relapse.
 package struct Trial: Hashable, Sendable {
-    /// How many returns in a row are forgiven.
+    /// How many consecutive restarts after a crash are allowed without a quarantine.
     package static let forgivenReturnCount = 2
-    /// A process that ran for longer than this is no reason to distrust the next one.
+    /// The count of restarts begins again after a process has run for this long.
     package static let memory = Duration.seconds(600)
-    /// More relapses than this are not told apart.
+    /// The value at which the count of relapses saturates.
     package static let maximumRelapseCount: UInt8 = 127
 
     let startedAt: Instant
-    /// When the node may own something; `nil` unless it is on trial.
+    /// When the quarantine ends; `nil` if this node is not quarantined.
     private(set) var endsAt: Instant?
 
     init(startedAt: Instant) { self.startedAt = startedAt }
 
-    /// Begins, unless the process has run for long enough already; returns whether it does.
+    /// Starts the quarantine, measured from the start of the process; returns `false` if that period is already over.
     mutating func begin(
         relapseCount: UInt8, shortest: Duration, longest: Duration, at now: Instant
     ) -> Bool {
@@ -35,32 +35,32 @@ package struct Trial: Hashable, Sendable {
     mutating func end() { endsAt = nil }
 }
 
-/// How often a name has come back, as one member remembers it.
+/// This node's count of the restarts of one member name.
 struct ReturnMemory: Hashable, Sendable {
-    /// Returns, each after a process that had not run for ``Trial/memory``.
+    /// The number of restarts after a crash; it begins again after a process has run for ``Trial/memory``.
     private var count = 0
-    /// When the present process was first heard of.
+    /// When this node first heard of the member's current process.
     private(set) var latestStartAt: Instant
 
-    /// Remembers a name that is heard of for the first time.
+    /// Starts counting for a name that is new to this node.
     init(relapseCount: UInt8, at now: Instant) {
         latestStartAt = now
         learn(relapseCount)
     }
 
-    /// Notes what the member, or somebody who remembers more, says.
+    /// Raises the count to match a relapse count reported by the member or by another node.
     mutating func learn(_ relapseCount: UInt8) {
         guard relapseCount > 0 else { return }
         count = max(count, Trial.forgivenReturnCount + Int(relapseCount))
     }
 
-    /// Notes that a new process has the name.
+    /// Records that a new process has taken the name; a restart after a graceful leave is not counted.
     mutating func returned(afterLeaving hadLeft: Bool, at now: Instant) {
         if !hadLeft { count = now.elapsed(since: latestStartAt) < Trial.memory ? count + 1 : 1 }
         latestStartAt = now
     }
 
-    /// How many of the returns are not forgiven.
+    /// The number of restarts beyond ``Trial/forgivenReturnCount``.
     var relapseCount: UInt8 {
         UInt8(min(max(0, count - Trial.forgivenReturnCount), Int(Trial.maximumRelapseCount)))
     }

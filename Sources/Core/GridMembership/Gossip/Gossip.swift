@@ -1,24 +1,24 @@
 import GridDeterminism
 import GridIdentity
 
-/// The news that this node passes on: what goes into the next message, when the next round is due, and when to stop.
+/// The updates (rumors) that this node gossips: which go into the next message, when the next round is due, and when to stop.
 struct Gossip {
-    /// While there is more news than this, what lists say is left for others to find out by themselves.
+    /// The queue length from which members that this node learns of by push-pull are not gossiped; peers find them by their own exchanges.
     static let busyRumorCount = 64
-    /// How many members in a row have to see the same, if there are so many.
+    /// How many peers in a row must report this node's view before gossip stops; a small cluster needs fewer.
     private static let sufficientAgreementCount = 3
 
     private let configuration: MembershipConfiguration
     private var rumors: RumorQueue
     /// The claims of the message that is being made.
     private var claims = ClaimsWriter()
-    /// Which members in a row saw the same as this node, since there was news to tell.
+    /// The consecutive peers that have reported the same view as this node's since the last update was queued.
     private var agreements: [NodeAddress] = []
-    /// News is not told earlier than this, so that the gossip interval holds also when news trickles in.
+    /// The earliest time of the next round, so that the gossip interval also holds when updates trickle in.
     private var pausesUntil = Instant.zero
     /// When the set of live members last changed.
     private var lastChangeAt = Instant.zero
-    /// When news is told next.
+    /// When the next gossip round is due.
     private(set) var deadline = Instant.distantFuture
 
     init(_ configuration: MembershipConfiguration) {
@@ -30,7 +30,7 @@ struct Gossip {
 
     func hasNews(about place: Int) -> Bool { rumors.contains(place) }
 
-    /// Lets news about a member be told soon: after a short moment in which more may come in.
+    /// Queues an update about the member at `place`, and schedules a round after a short delay in which more updates may arrive.
     mutating func insert(_ place: Int, isSuspicion: Bool, at now: Instant) {
         rumors.insert(place, isSuspicion: isSuspicion)
         agreements.removeAll()
@@ -39,7 +39,7 @@ struct Gossip {
 
     mutating func remove(_ place: Int) { rumors.remove(place) }
 
-    /// The claims for one message: about `first` in any case, then news in order until the message is full.
+    /// Returns the claims for one message: the one about the member at `first`, then queued updates until the message is full.
     mutating func takeClaims(
         beginningWith first: Int?, from table: MemberTable, byteLimit: Int, at now: Instant
     ) -> ClaimsWriter {
@@ -53,13 +53,13 @@ struct Gossip {
         return claims
     }
 
-    /// Notes that news was told, and lets the rest be told after the interval.
+    /// Ends a gossip round, and schedules the next one if updates remain and there are peers to send them to.
     mutating func endRound(hadListeners: Bool, at now: Instant) {
         pausesUntil = now + configuration.gossipInterval
         deadline = hadListeners && !rumors.isEmpty ? pausesUntil : .distantFuture
     }
 
-    /// Counts news that comes back from others as told: the more often that happens, the more members know it.
+    /// Counts a queued update that a peer gossips back as one transmission, because it shows that the update is spreading.
     ///
     /// Source: Demers et al., "Epidemic Algorithms for Replicated Database Maintenance" (PODC 1987), section 1.4,
     /// "feedback" and "counter".
@@ -70,23 +70,23 @@ struct Gossip {
         rumors.recordHearing(of: place, limit: transmissionLimit(in: table))
     }
 
-    /// Tells no more what several members in a row knew, because then everybody does.
+    /// Records that a peer has the same view, and drops the queued updates once several peers in a row do, as all then know them.
     ///
-    /// Only suspicions are no part of a view.
+    /// Suspicions stay queued, because the view fingerprint does not cover them.
     mutating func heardAgreement(from address: NodeAddress, with table: MemberTable) {
         guard !rumors.isEmpty else { return }
-        // One that was held up answers many questions at once.
+        // Each peer counts once, because a peer that was stalled answers many pings at once.
         if !agreements.contains(address) { agreements.append(address) }
         guard agreements.count >= min(Self.sufficientAgreementCount, table.liveCount - 1) else { return }
         agreements.removeAll()
         rumors.removeAll { table[$0].member.state != .suspect }
     }
 
-    /// Notes that a member sees others, `theirCount` in all; returns whether gossip alone will not mend that.
+    /// Records that a peer has a different view with `theirCount` live members; returns whether a push-pull exchange is needed.
     mutating func heardDisagreement(_ theirCount: Int, ownCount: Int, at now: Instant) -> Bool {
         agreements.removeAll()
-        // News about a few members spreads by itself, within about twice the logarithm of their number in rounds; news
-        // about many does not fit into messages.
+        // Updates about a few members spread by gossip within about 2 × log2(cluster size) rounds; updates about many members do
+        // not fit into the messages.
         let quietTime = configuration.gossipInterval * (2 * (Int.bitWidth - ownCount.leadingZeroBitCount))
         return rumors.count > Self.busyRumorCount || abs(theirCount - ownCount) > 4 + ownCount / 16
             || now.elapsed(since: lastChangeAt) >= quietTime
@@ -94,7 +94,7 @@ struct Gossip {
 
     mutating func liveMembersChanged(at now: Instant) { lastChangeAt = now }
 
-    /// How often one piece of news is told; the node itself counts also when it leaves.
+    /// How many times one update is gossiped; the cluster size includes this node even while it is leaving.
     private func transmissionLimit(in table: MemberTable) -> Int {
         configuration.transmissionLimit(liveMemberCount: table.livePeerCount + 1)
     }

@@ -52,7 +52,7 @@ extension MembershipMessage {
 
     /// Reads a message; `nil` when its kind is one that only a newer version knows.
     ///
-    /// `table`: members that need not be read in full when the message describes them in the same way.
+    /// Members that `table` holds with the same description are copied from it instead of being decoded in full.
     package static func decode(
         _ payload: Span<UInt8>, knowing table: MemberTable? = nil
     ) throws(WireError) -> MembershipMessage? {
@@ -88,7 +88,7 @@ extension MembershipMessage {
         return Self.encoded(sender: sender.encodedAsSender, content, writer)
     }
 
-    /// Puts a message together from parts that may be used again.
+    /// Assembles a message from an already encoded sender and claims, which the caller can reuse.
     static func encoded(sender: [UInt8], _ content: Content, _ claims: ClaimsWriter) -> [UInt8] {
         // The counts before the areas have three bytes at most, and most contents fit into 40.
         var message = WireWriter(reservingByteCount: sender.count + claims.byteCount + 48)
@@ -100,7 +100,7 @@ extension MembershipMessage {
     }
 }
 
-/// The claims of one message, added as long as they fit: a buffer that is used again.
+/// A reusable buffer that encodes the claims of one message, up to a size limit.
 struct ClaimsWriter: Sendable {
     private(set) var claims = WireWriter()
     private var scratch = WireWriter()
@@ -112,7 +112,7 @@ struct ClaimsWriter: Sendable {
     mutating func append(_ claim: MemberClaim, byteLimit: Int) -> Bool {
         scratch.removeAll()
         scratch.write(claim)
-        // Up to four bytes before the claim.
+        // The claim's length prefix takes up to four bytes.
         guard claims.count + scratch.count + 4 <= byteLimit else { return false }
         let encoded = scratch
         claims.writeCountedBytes(encoded.span)
@@ -134,7 +134,7 @@ extension Member {
 }
 
 extension WireWriter {
-    /// Set beside the number of relapses while the member is on trial.
+    /// The bit in the byte of the relapse count that marks a quarantined member.
     fileprivate static let trialBit: UInt8 = 0x80
 
     fileprivate mutating func write(_ claim: MemberClaim) {
@@ -213,10 +213,10 @@ extension WireReader {
         return claim
     }
 
-    /// Reads what is said about a member.
+    /// Reads the description of a member.
     ///
-    /// Almost always it is known and described in the same way. Then only its state and incarnation are taken from the
-    /// message, and no text is made.
+    /// Almost always `table` already has the same description. Then only the state and incarnation are taken from the
+    /// message, and no strings are allocated.
     @_lifetime(self: copy self)
     fileprivate mutating func readMember(knowing table: MemberTable?) throws(WireError) -> Member {
         var reader = self

@@ -1,33 +1,32 @@
 package import GridIdentity
 
-/// What members say to each other.
+/// A message of the membership protocol.
 package struct MembershipMessage: Hashable, Sendable {
     /// What a message asks or answers.
     package enum Content: Hashable, Sendable {
-        /// Are you there?
+        /// A probe, which the receiver answers with an acknowledgement.
         case ping(sequence: UInt32)
-        /// I am here, and these are the members that I see: `liveMemberCount` of them.
+        /// The answer to a ping, with the fingerprint and the number of the sender's live members.
         case acknowledgement(sequence: UInt32, view: ViewFingerprint, liveMemberCount: Int)
-        /// Ping `target` for me, I do not hear from it; tell me when it is silent for `patience`, too.
+        /// Asks a helper to ping `target`, and to send a negative acknowledgement if the timeout `patience` passes without an answer.
         case pingRequest(sequence: UInt32, target: NodeID, address: NodeAddress, patience: Duration)
-        /// The target that you asked for has answered me.
+        /// A helper's report that the target of a ping request has answered.
         case relayedAcknowledgement(sequence: UInt32)
-        /// The target that you asked for does not answer me either.
+        /// A helper's report that the target of a ping request has not answered.
         ///
-        /// `wasRefused`: its machine refused or reset my connection.
+        /// `wasRefused` means that the target's host refused or reset the helper's connection.
         case negativeAcknowledgement(sequence: UInt32, wasRefused: Bool)
-        /// Only the claims.
+        /// A message that carries only claims.
         case gossip
-        /// These are the members that I see; `parts` are the fingerprints of as many parts of them, none when there is
-        /// one part only. Tell me what you see in the parts that differ.
+        /// Starts a push-pull exchange with the fingerprints of the sender's view and of each of its parts (none if it has only one).
         case pushPullRequest(view: ViewFingerprint, parts: [UInt64])
-        /// The claims are all that I know in the parts that differ. Tell me what I do not know.
+        /// Answers a push-pull request; the claims are all that the sender knows about the members in the `differing` parts.
         case pushPullReply(differing: PartSet)
-        /// The claims are what you did not know.
+        /// Ends a push-pull exchange; the claims are those that the reply lacked or had in an older version.
         case pushPullRemainder
     }
 
-    /// What the sender says about itself: it is alive, it leaves, or it accepts that it was given up.
+    /// The sender's own record, whose state is alive, left, or dead during a hold-down.
     package var sender: Member
     package var content: Content
     /// What the sender believes about others, or about the receiver.
@@ -45,7 +44,7 @@ package struct MembershipMessage: Hashable, Sendable {
     package static let maximumPartCount = 256
 }
 
-/// Some of the parts into which a view is divided.
+/// A subset of the parts into which a view is divided for a push-pull exchange.
 package struct PartSet: Hashable, Sendable {
     /// Into how many parts the view is divided: a power of two.
     package let partCount: Int
@@ -73,7 +72,7 @@ package struct PartSet: Hashable, Sendable {
 }
 
 extension MembershipMessage.Content {
-    /// How far the claims in such a message are trusted.
+    /// The source of the claims in such a message, which decides how far they are trusted.
     var claimSource: ClaimSource {
         switch self {
         case .ping, .acknowledgement, .pingRequest, .relayedAcknowledgement, .negativeAcknowledgement,
@@ -83,7 +82,7 @@ extension MembershipMessage.Content {
         }
     }
 
-    /// Whether the sender is told something in any case.
+    /// Whether the receiver always replies at once to a message with this content.
     var isAnswered: Bool {
         switch self {
         case .ping, .pushPullRequest: true

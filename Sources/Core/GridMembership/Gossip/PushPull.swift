@@ -1,10 +1,10 @@
 import GridDeterminism
 import GridIdentity
 
-/// The exchange by which two members mend what gossip has missed.
+/// The exchange by which two members repair the differences between their views that gossip has missed.
 ///
-/// Every answer to a ping carries the fingerprint of the answerer's view. When it differs from the node's own for longer
-/// than news takes to spread, the two tell each other what differs, and only that:
+/// Every answer to a ping carries the fingerprint of its sender's view. When that differs from this node's for longer
+/// than gossip takes to spread, the two nodes exchange only the parts of their views that differ:
 ///
 ///     request: fingerprints of the parts ──▶
 ///                                        ◀── reply: everything known in the parts that differ
@@ -13,7 +13,7 @@ struct PushPull {
     /// When views may be compared again.
     private var nextRequestAt = Instant.zero
 
-    /// Asks for the difference if the view of the member at `address` is another one.
+    /// Compares a peer's view with this node's, and starts an exchange if gossip is unlikely to repair a difference.
     mutating func compare(
         with view: ViewFingerprint, _ theirCount: Int, of address: NodeAddress,
         _ context: inout MembershipContext
@@ -27,12 +27,12 @@ struct PushPull {
         }
     }
 
-    /// Asks for the difference, unless the node has asked anybody within the interval.
+    /// Starts an exchange, unless this node is leaving or has started one with any peer within the comparison interval.
     mutating func requestIfDue(from address: NodeAddress, _ context: inout MembershipContext) {
         if context.now >= nextRequestAt, !context.isLeaving { request(from: address, &context) }
     }
 
-    /// Asks whoever listens at `address` what it knows and this node does not.
+    /// Starts an exchange with the node at `address`.
     mutating func request(from address: NodeAddress, _ context: inout MembershipContext) {
         nextRequestAt = context.now + context.configuration.comparisonInterval
         context.statistics.comparisonCount += 1
@@ -41,7 +41,7 @@ struct PushPull {
         context.send(.pushPullRequest(view: context.table.fingerprint, parts: parts), .init(), to: address)
     }
 
-    /// Answers with everything that is believed in the parts that differ.
+    /// Answers a request with this node's claims about all members in the parts that differ.
     func reply(
         to view: ViewFingerprint, _ parts: [UInt64], of address: NodeAddress,
         _ context: inout MembershipContext
@@ -56,7 +56,7 @@ struct PushPull {
         context.send(.pushPullReply(differing: differing), claims, to: address)
     }
 
-    /// Sends what `told` lacks in the parts that differ, if anything.
+    /// Sends the claims in the differing parts that are missing or outdated in `told`, the claims of the peer's reply.
     func tellRemainder(
         in differing: PartSet, after told: [MemberClaim], to address: NodeAddress,
         _ context: inout MembershipContext
@@ -71,7 +71,7 @@ struct PushPull {
         if claims.byteCount > 0 { context.send(.pushPullRemainder, claims, to: address) }
     }
 
-    /// What is believed about the members in `parts` whose places `isWanted` chooses.
+    /// Encodes this node's claims about the members in `parts` whose places satisfy `isWanted`.
     ///
     /// A list that exceeds the largest message begins at a random member, so that repeated exchanges cover it.
     private func list(

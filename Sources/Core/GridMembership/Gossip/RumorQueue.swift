@@ -1,16 +1,16 @@
-/// Which members there is news about, the least told first; among those what is certain before what is suspected, and then the newest.
+/// The members with an update (rumor) to gossip, ordered by fewest transmissions, then with suspicions last, then newest first.
 ///
-/// The queue holds places only: what is told about a member is whatever is believed when a message is made, so newer
-/// news replaces older by itself. A queue that is full drops what was told most often.
+/// The queue holds only places in the ``MemberTable``. A message carries the member's state at the time of sending, so a newer
+/// update replaces an older one automatically. A full queue drops the rumor that was sent most often.
 ///
-/// Source: Das, Gupta, Motivala, "SWIM" (DSN 2002), section 4.1, for the preference of news that was told less.
+/// Source: Das, Gupta, Motivala, "SWIM" (DSN 2002), section 4.1, for preferring the updates that were sent least.
 package struct RumorQueue: Sendable {
     private struct Rumor: Sendable {
         let place: Int32
-        /// Whether somebody is only suspected.
+        /// Whether the update is a suspicion.
         let isSuspicion: Bool
         var transmissionCount: Int32 = 0
-        /// How many of these were tellings by others.
+        /// How much of `transmissionCount` comes from receiving the rumor from peers rather than sending it.
         var hearingCount: Int32 = 0
         /// Grows with every rumor, so that the order is total.
         let number: UInt64
@@ -23,18 +23,18 @@ package struct RumorQueue: Sendable {
         }
     }
 
-    /// In the order in which they are told.
+    /// The rumors in the order in which they are sent.
     private var rumors: [Rumor] = []
-    /// Used again for putting the queue into order.
+    /// A scratch buffer for reordering the queue.
     private var spare: [Rumor] = []
     private var nextNumber: UInt64 = 0
 
     private let capacity: Int
-    /// How often a rumor is told at least, however often others tell it: enough for each member to hear of it nearly always, even
-    /// when a third of the messages is lost and there are few to tell it.
+    /// The minimum number of times that this node sends a rumor, however often it receives it: enough to reach every member nearly
+    /// always, even when a third of the messages are lost and few nodes spread it.
     private static let leastTellingCount = 12
 
-    /// Makes an empty queue for news about up to `capacity` members.
+    /// Makes an empty queue for updates about up to `capacity` members.
     package init(capacity: Int) {
         precondition(capacity >= 1, "a queue holds at least one rumor: \(capacity)")
         self.capacity = capacity
@@ -44,14 +44,14 @@ package struct RumorQueue: Sendable {
 
     package var count: Int { rumors.count }
 
-    /// The place of the member that is told about as the `index`-th.
+    /// The place of the member whose rumor is at `index` in the sending order.
     package subscript(index: Int) -> Int { Int(rumors[index].place) }
 
     package func contains(_ place: Int) -> Bool {
         rumors.contains { $0.place == Int32(place) }
     }
 
-    /// Notes that there is news about a member, which takes the place of older news about it.
+    /// Queues an update about the member at `place`, replacing any older one.
     package mutating func insert(_ place: Int, isSuspicion: Bool = false) {
         remove(place)
         if rumors.count == capacity { rumors.removeLast() }
@@ -60,12 +60,12 @@ package struct RumorQueue: Sendable {
         nextNumber += 1
     }
 
-    /// Forgets the news about a member.
+    /// Drops the update about the member at `place`.
     package mutating func remove(_ place: Int) {
         if let index = rumors.firstIndex(where: { $0.place == Int32(place) }) { rumors.remove(at: index) }
     }
 
-    /// Notes that somebody else told this rumor, if it is one, and drops it when that makes `limit`.
+    /// Counts a queued rumor that a peer has gossiped as one transmission, and drops the rumor if it reaches `limit`.
     ///
     /// - Complexity: O(n).
     package mutating func recordHearing(of place: Int, limit: Int) {
@@ -79,17 +79,17 @@ package struct RumorQueue: Sendable {
         rumors.insert(rumor, at: next)
     }
 
-    /// Forgets the news about all members whose places are `unwanted`.
+    /// Drops the updates about all members whose places satisfy `unwanted`.
     mutating func removeAll(where unwanted: (Int) -> Bool) {
         rumors.removeAll { unwanted(Int($0.place)) }
     }
 
-    /// Notes that the first `count` rumors were told once more, and drops those told `limit` times.
+    /// Records that the first `count` rumors were sent once more, and drops those that have been sent `limit` times.
     ///
     /// - Complexity: O(n).
     package mutating func recordTransmission(ofFirst count: Int, limit: Int) {
         guard count > 0 else { return }
-        // Both parts are in order, the told ones also after each was told once more; so they are merged.
+        // The sent rumors stay sorted after the increment, and so do the unsent ones, so merging them restores the order.
         spare.removeAll(keepingCapacity: true)
         var next = count
         for index in 0..<count {

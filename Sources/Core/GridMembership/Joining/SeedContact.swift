@@ -1,18 +1,18 @@
 import GridDeterminism
 import GridIdentity
 
-/// How a node finds the cluster, and finds it again: it asks every seed until one answers, and the dead for ever.
+/// Joins and rejoins the cluster: contacts every seed until one answers, and keeps contacting dead members.
 ///
-/// A seed is only an address to ask, not a role: the node that finds nobody is the first one. A seed given as a host
-/// name may stand for many members, and for others tomorrow. So it is looked up anew for every attempt, by the driver.
+/// A seed is only an address, not a role: a node that reaches no seed founds the cluster. A host name may resolve to many
+/// members, and to different ones later, so the driver resolves it again for every attempt.
 struct SeedContact {
-    /// A seed, and where it was found when it was last looked up.
+    /// A seed, with the addresses to which it last resolved.
     private struct Seed {
         let address: NodeAddress
         var targets: [NodeAddress]
         /// Whether a member was ever known there.
         var isMet = false
-        /// Whether it was found out and not configured, and so may be withdrawn.
+        /// Whether the seed comes from discovery rather than the configuration, and so may be withdrawn.
         var isDiscovered = false
 
         func leads(to isKnown: (NodeAddress) -> Bool) -> Bool {
@@ -22,13 +22,13 @@ struct SeedContact {
 
     private static let lookUpInterval = Duration.seconds(30)
     private static let maximumFormerCount = 32
-    /// At how many of the addresses of one host name members are asked.
+    /// The maximum number of a host name's addresses that are contacted after one lookup.
     private static let maximumTargetCount = 16
 
     private var isStarted = false
-    /// Without the node's own address.
+    /// The seeds, without this node's own address.
     private var seeds: [Seed] = []
-    /// Where members were that died and are forgotten, the latest last.
+    /// The addresses of dead members that the table has forgotten, the most recent last.
     private var formerAddresses: [NodeAddress] = []
     /// Whether the node may act as a member: a seed answered, there is none to ask, or none answered for so long
     /// that this node seems to be the first.
@@ -37,7 +37,7 @@ struct SeedContact {
     /// When to ask again; `nil` once a seed has answered.
     private var nextAttempt: Instant?
     private var joinBackoff: Backoff
-    /// When to look the host names up again, although each leads to a member: it may lead to others, too.
+    /// When to resolve the host names again even if each leads to a known member, because they may also lead to unknown ones.
     private var nextLookUpAt = Instant.distantFuture
     /// When dead members and missing seeds are contacted next.
     private(set) var nextReconnectAt = Instant.distantFuture
@@ -45,8 +45,8 @@ struct SeedContact {
 
     init(_ configuration: MembershipConfiguration) {
         let longest = configuration.maximumReconnectInterval
-        // Nobody keeps tombstones for a node that has reached no seed, and a healthy cluster drops them within seconds. So it must
-        // join soon after the network heals, or its writes outlive deletes that were made even after that.
+        // No member keeps tombstones for a node that has reached no seed, and a healthy cluster drops them within seconds. So the node
+        // must join soon after the network heals, or its writes would survive even deletes that were made after the healing.
         let first = configuration.joinRetryInterval
         joinBackoff = Backoff(from: first, to: min(first * 2, longest))
         reconnectBackoff = Backoff(from: configuration.reconnectInterval, to: longest)
@@ -69,7 +69,7 @@ struct SeedContact {
         nextReconnectAt = context.now + reconnectBackoff.next(using: &context.random)
     }
 
-    /// Returns whether the seeds are others than before.
+    /// Replaces the discovered seeds; returns whether the list of seeds has changed.
     mutating func use(discovered addresses: [NodeAddress], _ context: inout MembershipContext) -> Bool {
         let former = seeds.map(\.address)
         seeds.removeAll { $0.isDiscovered && !addresses.contains($0.address) }
@@ -106,7 +106,7 @@ struct SeedContact {
         }
     }
 
-    /// Notes where a host name was found, and contacts some of the addresses at which no member is known.
+    /// Records the addresses to which a seed resolved, and contacts some of those at which no member is known.
     mutating func found(
         _ seed: NodeAddress, at targets: [NodeAddress], _ pushPull: inout PushPull,
         _ context: inout MembershipContext
@@ -114,9 +114,9 @@ struct SeedContact {
         guard isStarted else { return }
         let others = targets.filter { $0 != context.local.address }
         for index in seeds.indices where seeds[index].address == seed { seeds[index].targets = others }
-        // Where a member has the very name for its address, the name stands for nobody else.
+        // If a live member advertises the host name itself as its address, the name leads to no other member.
         guard nextAttempt != nil || context.table.livePlace(at: seed) == nil else { return }
-        // A node that waits for an answer also asks the members that have found it first.
+        // A node that is still joining also asks the members that have contacted it first.
         var strangers = others.filter { nextAttempt != nil || context.table.livePlace(at: $0) == nil }
         context.random.shuffle(&strangers)
         for target in strangers.prefix(Self.maximumTargetCount) {
@@ -130,7 +130,7 @@ struct SeedContact {
         nextAttempt = nil
     }
 
-    /// The seeds that lead somewhere, and at which no member has ever been known.
+    /// Returns the seeds that resolve to an address at which no member has ever been known.
     mutating func findStrangers(in table: MemberTable) -> [NodeAddress] {
         for index in seeds.indices where !seeds[index].isMet {
             seeds[index].isMet = seeds[index].leads { target in
@@ -143,15 +143,15 @@ struct SeedContact {
 
     // MARK: Reconnecting
 
-    /// A member is no longer where it was, and somebody else may be: a seed is asked for ever unless a member is known there.
+    /// Resets the reconnect backoff after a member departed or moved or the seeds changed, because a seed may now lead to a new node.
     mutating func reconnectSoon(_ context: inout MembershipContext) {
         reconnectBackoff.reset()
         nextReconnectAt = min(nextReconnectAt, context.now + reconnectBackoff.next(using: &context.random))
     }
 
-    /// Goes on asking where a member was that has been dead for so long that it is forgotten, unless somebody else is there.
+    /// Keeps the address of a dead member that the table has forgotten for reconnecting, unless a live member has that address.
     ///
-    /// One that answers leads to all who are with it, so the latest addresses are enough.
+    /// One node that answers leads to all members on its side, so the most recent addresses are enough.
     mutating func forgot(_ former: Member, in table: MemberTable) {
         guard isStarted, former.state.isDead, table.livePlace(at: former.address) == nil else { return }
         formerAddresses.removeAll { $0 == former.address }
@@ -168,7 +168,7 @@ struct SeedContact {
                 && table.livePlace(at: table[$0].member.address) == nil
         }
         formerAddresses.removeAll { table.livePlace(at: $0) != nil }
-        // Seeds that are still being asked for admission may be missing once one of them has answered.
+        // While this node is joining, `askIfDue` contacts the seeds; they count as missing only after one of them has answered.
         let isAsking = nextAttempt != nil
         let missingSeeds = isAsking ? [] : seeds.filter { !$0.leads { table.holder(of: $0) != nil } }
         var missing = missingSeeds.map(\.address) + formerAddresses

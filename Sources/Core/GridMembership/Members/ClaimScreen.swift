@@ -1,42 +1,42 @@
 import GridDeterminism
 import GridIdentity
 
-/// Which claims reach the view, and who speaks that should not: members that were given up, and processes whose name or
-/// address another one has.
+/// Filters claims before they reach the view, and detects messages from members that were declared dead and from processes
+/// whose name or address belongs to another member.
 ///
-/// Such a speaker is told at once what is believed. If it goes on as before, it either does not hear, or two processes
-/// really share one name; both are worth knowing. Everything here is bounded: what does not fit is noticed when it
-/// speaks again.
+/// Such a sender is sent this node's record of it at once. If it continues unchanged, it either receives no messages, or two
+/// processes really share one name; both cases are reported. The lists here are bounded: a sender that does not fit is
+/// noticed when it sends again.
 struct ClaimScreen {
     /// What is to be done with a claim.
     enum Ruling: Hashable {
         case ignore
-        /// The answer of the member at a place settles it.
+        /// Probe the member at this place, whose answer decides whether the claim is true.
         case probe(Int)
-        /// It is about this node.
+        /// The claim is about this node, which may have to refute it.
         case defend
-        /// Merge it into what is `known` at a place, after the member at `displacing` has given up the address.
+        /// Merge the claim into the record at the place `known`, after marking the member at `displacing`, which had the address, as left.
         case merge(MemberClaim, known: Int?, displacing: Int? = nil)
     }
 
-    /// What is to be done about a member that was given up and speaks as if nothing had happened.
+    /// The status of a member that was declared dead but still describes itself as alive.
     enum Insistence: Sendable {
-        /// It has to be told.
+        /// The member has to be notified of its death.
         case unaware
-        /// It was told just now, and may take its time.
+        /// The member was notified just now, and still has time to react.
         case told
-        /// It was told and goes on as before.
+        /// The member was notified and has not reacted.
         case deaf
     }
 
-    /// What a member that was given up has been told.
+    /// The record that a member was notified of its death.
     private struct Notice: Sendable {
         let id: NodeID
         let incarnation: UInt64
         let toldAt: Instant
     }
 
-    /// A process that speaks under a name that is not its own.
+    /// A conflict: a process uses a name or address that belongs to another member.
     private struct Contest: Sendable {
         let claimant: Member
         let since: Instant
@@ -45,13 +45,13 @@ struct ClaimScreen {
     }
 
     private static let capacity = 32
-    /// How long a member may take to react to what it is told.
+    /// How long a member may take to react to the notice of its death.
     private static let reactionTime = Duration.seconds(2)
-    /// Whoever was told longer ago is told again before it counts as deaf.
+    /// A member that was notified longer ago than this is notified again before it counts as deaf.
     private static let noticeMemory = Duration.seconds(60)
-    /// For how long what was sent before a process ended may still arrive.
+    /// How long a conflict must last to be reported, because messages can still arrive after their sender has exited.
     private static let contestTime = Duration.seconds(5)
-    /// Who is not heard for longer has given in; what comes later is another matter.
+    /// A conflict is over when the claimant has been silent for this long; a later message starts a new one.
     private static let contestPause = Duration.seconds(60)
     private static let greatestIncarnationStep: UInt64 = 1 << 20
 
@@ -84,7 +84,7 @@ struct ClaimScreen {
             ?? .merge(claim, known: known, displacing: holder)
     }
 
-    /// Looks whether whoever spoke is who it says it is, at `place`; for one that was given up, returns what it needs.
+    /// Checks a sender against its record at `place` and notes conflicts; returns its status if it was declared dead but claims to be alive.
     mutating func check(speaker: Member, at place: Int, _ context: inout MembershipContext) -> Insistence? {
         let known = context.table[place].member
         if known.id != speaker.id || (known.address != speaker.address && known.state.isLive) {
@@ -92,7 +92,7 @@ struct ClaimScreen {
         } else if known.state == .left, speaker.state == .alive,
             let holder = context.table.holder(of: speaker.address), holder != place
         {
-            // It had to give up its address to who answers there, and goes on all the same.
+            // The sender lost its address to the member that answers there, but still uses it.
             noticeContest(of: holder, by: speaker, &context)
         } else if known.state.isDead, speaker.state == .alive, !context.isLeaving {
             return heard(givenUp: speaker, at: context.now)
@@ -100,17 +100,17 @@ struct ClaimScreen {
         return nil
     }
 
-    /// Counts a process that speaks although another one has its name or address, and reports it if it goes on.
+    /// Counts a conflict over the name or address of the member at `place`, and reports it if it persists.
     mutating func noticeContest(of place: Int, by claimant: Member, _ context: inout MembershipContext) {
         context.statistics.nameConflictCount += 1
         guard heard(contesting: claimant, at: context.now) else { return }
         context.emit(.changed(.contested(context.table[place].member, claimant: claimant)))
     }
 
-    /// Whether a member can have come as far as is said: nobody contradicts a million times in a row.
+    /// Whether the claimed incarnation is plausible: no member refutes a million suspicions in a row.
     ///
-    /// Otherwise one wrong message could say something about a member that it can never contradict. One that had to contradict
-    /// such a message is further than others can believe, until it answers them or, to whom it is new, speaks for itself.
+    /// Otherwise one wrong message could carry the maximum incarnation, which the member could never refute. An implausible one is
+    /// accepted only from the member itself: in its answer to a probe, or in any message if its process is new to this node.
     private func isPlausible(_ member: Member, from source: ClaimSource, known: Member?) -> Bool {
         guard source != .resident else { return true }
         guard let known, known.id == member.id else {
@@ -119,11 +119,11 @@ struct ClaimScreen {
         return member.incarnation <= known.incarnation + Self.greatestIncarnationStep
     }
 
-    /// What is done instead of giving `member` the address of the live member at `place`; `nil` when it may have it.
+    /// Decides whether `member` may take the address of the live member at `place`; returns `nil` if so, or else what to do instead.
     ///
-    /// The address belongs to who answers there. So before a member that is well loses it, something is sent there, and likewise
-    /// when somebody speaks for itself whose epoch is older: a process that was given a wrong address puts nobody out. The
-    /// loser is not reported to others: whoever hears of the winner finds out the same.
+    /// An address belongs to the process that answers there. So this node probes the address before an unsuspected member loses it,
+    /// and also when a sender with an older epoch claims it; a process with a misconfigured address thus displaces no member. The
+    /// displaced member is not gossiped, because every node that learns of the new holder comes to the same result.
     private mutating func contestAddress(
         of place: Int, by member: Member, from source: ClaimSource, _ context: inout MembershipContext
     ) -> Ruling? {
@@ -140,7 +140,7 @@ struct ClaimScreen {
         return .probe(place)
     }
 
-    /// Notes that a member speaks that was given up; unless it was told just now, it has to be told.
+    /// Records a message from a member that was declared dead, and returns whether it needs a notice, has just had one, or is deaf.
     private mutating func heard(givenUp member: Member, at now: Instant) -> Insistence {
         let known = notices.firstIndex { $0.id == member.id }
         var former: Notice?

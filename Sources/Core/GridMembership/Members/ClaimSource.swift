@@ -1,14 +1,14 @@
 /// Where a claim comes from, which decides how far it is trusted.
 enum ClaimSource: Hashable, Sendable {
-    /// The node itself found out.
+    /// This node made the observation itself.
     case observation(MemberChange.Reason)
-    /// The member speaks for itself.
+    /// The member described itself, as the sender of a message.
     case subject
-    /// The member speaks for itself, in answer to what was sent to its address: nobody else can have that one.
+    /// The member described itself in answer to a probe sent to its address, which proves that the address is its own.
     case resident
-    /// Somebody passed it on recently.
+    /// A peer gossiped the claim, so it is recent.
     case news
-    /// Somebody has it in a list that may be old.
+    /// The claim comes from a peer's member list in a push-pull exchange, and may be old.
     case list
 
     /// Why a member is suspected or dead if such a claim says so.

@@ -1,19 +1,18 @@
 package import GridIdentity
 
-/// What a member is believed to be.
+/// The state of a member in a node's view.
 ///
 /// The raw values are part of the wire format. Their order is the order of precedence within one incarnation.
 package enum MemberState: UInt8, Hashable, Sendable, CaseIterable {
     /// Answers, as far as is known.
     case alive = 0
-    /// Did not answer, and has some time left to say that it is alive. Still counts as a member.
+    /// Did not answer a probe, and still has time to refute the suspicion; it counts as a member meanwhile.
     case suspect = 1
     /// Did not refute a suspicion in time. It comes back with a higher incarnation or a higher epoch.
     case dead = 2
-    /// Dead, and yet it is heard: it speaks and does not hear, or not enough. It comes back once it has been well for
-    /// a while.
+    /// Declared dead, and still sends messages but receives few or none; it rejoins after a hold-down.
     case deaf = 3
-    /// Said itself that it leaves, or lost its address to a newer node.
+    /// Announced a graceful leave, or lost its address to a newer node.
     case left = 4
 
     /// Whether the member takes part in the cluster.
@@ -24,7 +23,7 @@ package enum MemberState: UInt8, Hashable, Sendable, CaseIterable {
         }
     }
 
-    /// Whether others gave the member up, so that it may come back.
+    /// Whether the member was declared dead, as opposed to having left, and so may rejoin.
     package var isDead: Bool {
         switch self {
         case .dead, .deaf: true
@@ -37,26 +36,25 @@ package enum MemberState: UInt8, Hashable, Sendable, CaseIterable {
 ///
 /// Only the member itself raises its incarnation; address, zone and weight change only with it.
 package struct Member: Hashable, Sendable {
-    /// Who the member is.
+    /// The member's name and epoch.
     package let id: NodeID
     /// Where the member listens.
     package let address: NodeAddress
-    /// What it is believed to be.
+    /// The member's state in this view.
     package var state: MemberState
-    /// How often the member has spoken up against a suspicion or changed what it says about itself.
+    /// A counter that the member raises to refute a suspicion or to change its own description.
     package var incarnation: UInt64
     /// The failure domain, at most 255 bytes; empty when the operator named none.
     package var zone: String
     /// How large a share of the keys the member wants, relative to the others; at least 1.
     package var weight: UInt16
-    /// Whether the member takes part like others and owns nothing yet, because processes of its name keep ending; see
-    /// ``Trial``.
+    /// Whether the member is quarantined and owns no slots, because processes of its name keep crashing; see ``Trial``.
     package var isOnTrial: Bool
-    /// How many times more than is forgiven a process of this name came back; at most ``Trial/maximumRelapseCount``.
+    /// How often this name has restarted after a crash, beyond the allowed restarts; at most ``Trial/maximumRelapseCount``.
     package var relapseCount: UInt8
-    /// What the member is known to understand.
+    /// The capabilities that the member is known to have.
     ///
-    /// It never changes within an epoch, but a member of wire 1.0 drops it from what it passes on.
+    /// They never change within an epoch, but a member with wire version 1.0 omits them from the claims that it passes on.
     package var capabilities: Capabilities
 
     /// No incarnation is higher, so that counting one up never overflows.
@@ -91,7 +89,7 @@ package struct Member: Hashable, Sendable {
 }
 
 extension Member {
-    /// What decides which of two statements about one name is believed.
+    /// The rank that decides which of two claims about one name wins.
     package var precedence: MemberPrecedence {
         MemberPrecedence(
             epoch: id.epoch, incarnation: incarnation, state: state, isOnTrial: isOnTrial)
@@ -115,7 +113,7 @@ extension Member {
             isOnTrial: isOnTrial, relapseCount: relapseCount, capabilities: capabilities)
     }
 
-    /// Whether `other` says the same about address, zone, weight and trial.
+    /// Whether `other` has the same address, zone, weight and quarantine status.
     func describesSameNode(as other: Member) -> Bool {
         address == other.address && zone.hasSameBytes(as: other.zone) && weight == other.weight
             && isOnTrial == other.isOnTrial
@@ -123,7 +121,7 @@ extension Member {
 }
 
 extension Member {
-    /// Whether both say the same about the same life of a node; names and zones are compared by their bytes.
+    /// Whether both describe the same process identically; names and zones are compared by their bytes.
     ///
     /// The synthesised hash treats two spellings of one zone alike. That is sound: what is equal hashes equally.
     package static func == (left: Member, right: Member) -> Bool {
@@ -137,11 +135,11 @@ extension Member: CustomStringConvertible {
     package var description: String { "\(id) \(state) \(incarnation) at \(address)" }
 }
 
-/// The rank of a statement about a name: newer epoch first, then higher incarnation, then graver state, then trial.
+/// The rank of a claim about a name: by epoch, then incarnation, then severity of the state, then quarantine.
 ///
-/// Believing the greater statement is a join, so members that have heard the same statements believe the same,
-/// whatever the order. A suspicion overrides "alive" of the same incarnation, and so does a trial; only the member can
-/// say more, by raising it.
+/// Keeping the greater claim is a lattice join, so nodes that have received the same claims have the same view, in whatever
+/// order. A suspicion or a quarantine overrides "alive" in the same incarnation; only the member itself can override those
+/// with "alive", by raising its incarnation.
 ///
 /// Source: Das, Gupta, Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group Membership
 /// Protocol" (DSN 2002), section 4.2; the epoch and the way back from "dead" are added.
@@ -162,10 +160,10 @@ package struct MemberClaim: Hashable, Sendable {
     package var member: Member
     /// For how long the member has been dead or gone, in whole seconds; 0 while it is live.
     ///
-    /// It lets all members forget a dead one at about the same time. Without it, two members would hand the
-    /// memory of it back and forth for ever.
+    /// It lets all nodes forget a dead member at about the same time. Without it, two nodes would keep sending its
+    /// record back to each other for ever.
     package var secondsSinceDeparture: UInt64
-    /// How many members tried to reach the member and did not, as far as is known; 0 unless it is suspected.
+    /// How many observers are known to have failed to reach the member; 0 unless it is suspected.
     package var accuserCount: UInt8
 
     package init(_ member: Member, secondsSinceDeparture: UInt64 = 0, accuserCount: UInt8 = 0) {

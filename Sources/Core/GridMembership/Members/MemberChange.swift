@@ -4,21 +4,21 @@ package import GridIdentity
 ///
 /// Each case carries the member as it is believed to be from now on.
 package enum MemberChange: Hashable, Sendable {
-    /// Why a member is suspected or given up.
+    /// Why a member is suspected or declared dead.
     package enum Reason: Hashable, Sendable, CaseIterable {
-        /// It does not answer this node, nor those that this node asked.
+        /// The member answers neither this node nor its helpers.
         case silent
         /// Its machine refuses or resets connections.
         case refused
         /// It speaks, but does not hear the others.
         case deaf
-        /// This node hears nobody at all; it takes the verdict back when it hears others again.
+        /// This node receives no messages at all; it retracts the death when it hears from the members again.
         case cutOff
-        /// Other members say so.
+        /// Another member has reported the suspicion or death.
         case reported
     }
 
-    /// A member that was not known before takes part.
+    /// A previously unknown member has joined.
     case joined(Member)
     /// A member did not answer; it still counts as a member.
     case suspected(Member, Reason)
@@ -26,22 +26,22 @@ package enum MemberChange: Hashable, Sendable {
     case refuted(Member)
     /// A member failed.
     case died(Member, Reason)
-    /// A member that was given up, or had left, takes part again.
+    /// A member that was declared dead, or had left, has rejoined.
     case returned(Member)
-    /// A member went away on purpose.
+    /// A member has left gracefully, or has lost its address to another node.
     case left(Member)
-    /// A newer life of a process took the place of `previous`, which no longer exists.
+    /// A process with the same name and a higher epoch has replaced `previous`.
     ///
     /// When `previous` is the local node, another process runs under the same name and has won it: this one has
     /// to stop, or to start again with an epoch above that of the winner.
     case replaced(Member, previous: NodeID)
-    /// The local node took an epoch above that of `former`, a process of its name that went by a clock that was ahead.
+    /// This node raised its epoch above that of `former`, an earlier process with the same name whose clock was ahead.
     case renewed(Member, former: NodeID)
-    /// A live member changed its address, zone or weight.
+    /// A live member changed its address, zone, weight or quarantine status.
     case updated(Member)
-    /// Another process goes on claiming the member's name or address; `claimant` is what it says of itself.
+    /// Another process, which describes itself as `claimant`, keeps using the member's name or address.
     ///
-    /// The member keeps it; the other one is not listened to. Somebody gave two processes one name or one address.
+    /// The member keeps them, and the claimant is ignored. The cause is two processes configured with the same name or address.
     case contested(Member, claimant: Member)
 
     /// The member as it is believed to be from now on.
@@ -57,7 +57,7 @@ package enum MemberChange: Hashable, Sendable {
 }
 
 extension MemberChange {
-    /// Whether somebody takes part who did not, or the other way round, or takes another part.
+    /// Whether the change can alter the placement, because the set of live members or the description of one has changed.
     package var affectsPlacement: Bool {
         switch self {
         case .joined, .died, .returned, .left, .replaced, .renewed, .updated: true
@@ -65,7 +65,7 @@ extension MemberChange {
         }
     }
 
-    /// What to report when `member` is believed instead of `previous`.
+    /// Returns the changes to report when the record `member` replaces `previous`.
     static func changes(from previous: Member?, to member: Member, because reason: Reason) -> [MemberChange] {
         let suspicion: [MemberChange] = member.state == .suspect ? [.suspected(member, reason)] : []
         guard let previous else { return member.state.isLive ? [.joined(member)] + suspicion : [] }

@@ -3,20 +3,20 @@ package import GridIdentity
 
 /// The members that a node knows of, itself included, one per name.
 ///
-/// Each has a place: a small number that it keeps as long as it is known. The rest of the module refers to members by
-/// their places, so names are compared only when a claim arrives. A live member may be here for any time; a dead one or
-/// one that left is a tombstone, kept until it expires, so that old news cannot bring it back to life.
+/// Each member has a *place*: an index that it keeps as long as it is in the table. The rest of the module refers to members by
+/// their places, so names are compared only when a claim arrives. A live member stays indefinitely. The record of one that
+/// is dead or has left is kept as a tombstone until it expires, so that stale gossip cannot revive the member.
 package struct MemberTable: Sendable {
     /// A member and what only this node knows about it.
     package struct Record: Hashable, Sendable {
         package fileprivate(set) var member: Member
-        /// How many members are said not to reach the member, while it is suspected.
+        /// How many observers are reported to have failed to reach the member, while it is suspected.
         package fileprivate(set) var accuserCount: UInt8 = 0
-        /// Whether the member was given up only because this node heard nobody at all.
+        /// Whether this node declared the member dead while it was cut off from all members; such a death is not gossiped.
         package internal(set) var isGivenUpBlindly = false
-        /// When the tombstone goes; `distantFuture` while the member is live.
+        /// When the tombstone expires; `distantFuture` while the member is live.
         package fileprivate(set) var expiresAt = Instant.distantFuture
-        /// How often the name came back.
+        /// How often a process of this name has restarted.
         fileprivate var returns: ReturnMemory
         /// How fast the member answers.
         var roundTrip = RoundTripEstimate()
@@ -45,7 +45,7 @@ package struct MemberTable: Sendable {
         case ignored
         /// Nothing changed: the table is full of live members.
         case refused
-        /// The name was not known before; `forgotten` had to make room.
+        /// The name was not known before; `forgotten` is the tombstone that was dropped to make room.
         case inserted(place: Int, forgotten: Member? = nil)
         /// The claim took the place of what was believed before.
         case changed(place: Int, previous: Member)
@@ -54,26 +54,26 @@ package struct MemberTable: Sendable {
     /// The place of the node itself.
     package static let localPlace = 0
 
-    /// By place.
+    /// The records, indexed by place.
     private var records: [Record] = []
     private var freePlaces: [Int32] = []
     /// The places of all members in the order of their names' bytes.
     package private(set) var places: [Int] = []
     private var names = PlaceIndex()
-    /// Of the live members only; no two have one address.
+    /// Finds live members by address; no two of them share one.
     private var addresses = PlaceIndex()
 
     /// How many members are alive or suspected, the node itself included.
     package private(set) var liveCount = 0
-    /// How many members are given up and may come back.
+    /// How many members are declared dead and may rejoin.
     package private(set) var deadCount = 0
-    /// The same at nodes that know the same live members.
+    /// A fingerprint that is equal at nodes that know the same live members.
     package private(set) var fingerprint = ViewFingerprint()
     /// No tombstone expires before this instant.
     package private(set) var nextExpiry = Instant.distantFuture
-    /// Grows with everything that changes about anybody.
+    /// Increases with every change to any member.
     package private(set) var revision: UInt64 = 0
-    /// Grows whenever more is learned of the capabilities of a member that is known.
+    /// Increases whenever this node learns of further capabilities of a known member.
     private(set) var capabilityRevision: UInt64 = 0
 
     private let capacity: Int
@@ -98,19 +98,19 @@ package struct MemberTable: Sendable {
     /// How many members besides the node itself are alive or suspected.
     var livePeerCount: Int { liveCount - (records[Self.localPlace].member.state.isLive ? 1 : 0) }
 
-    /// The places of the members that were given up only because this node heard nobody at all.
+    /// The places of the members that this node declared dead while it was cut off from all members.
     var blindlyGivenUp: [Int] { places.filter { records[$0].isGivenUpBlindly } }
 
     package subscript(place: Int) -> Record {
         _read { yield records[place] }
     }
 
-    /// Where the member with this name is.
+    /// The place of the member with this name.
     package func place(named name: String) -> Int? {
         names.place(under: Self.hash(of: name)) { records[$0].member.id.name.hasSameBytes(as: name) }
     }
 
-    /// Where the member is whose name has these bytes.
+    /// The place of the member whose name has these bytes.
     func place(named name: Span<UInt8>) -> Int? {
         var hash = StableHash()
         hash.combine(name)
@@ -127,12 +127,12 @@ package struct MemberTable: Sendable {
         addresses.place(under: Self.hash(of: address)) { records[$0].member.address == address }
     }
 
-    /// Who has an address; the node itself keeps its own whatever others think of it.
+    /// The place of the live member with `address`; this node keeps its own address even while it is not live.
     func holder(of address: NodeAddress) -> Int? {
         records[Self.localPlace].member.address == address ? Self.localPlace : livePlace(at: address)
     }
 
-    /// What to tell others about the member at `place`.
+    /// The claim to send to peers about the member at `place`.
     package func claim(at place: Int, at now: Instant) -> MemberClaim {
         let record = records[place]
         guard record.expiresAt < .distantFuture else {
@@ -153,7 +153,7 @@ package struct MemberTable: Sendable {
         return claim.member.precedence > records[place].member.precedence
     }
 
-    /// Believes `claim` if it takes precedence over what is held.
+    /// Stores `claim` if it takes precedence over the table's record of that name.
     package mutating func merge(_ claim: MemberClaim, at now: Instant) -> Outcome {
         var claim = claim
         let member = claim.member
@@ -180,7 +180,7 @@ package struct MemberTable: Sendable {
         return .inserted(place: insert(claim, expiresAt: expiresAt, at: now), forgotten: forgotten)
     }
 
-    /// Counts the return of a name, and puts the new process on trial if it does not know itself that it has to be.
+    /// Counts a restart of the name, and quarantines the new process if it has restarted too often and its claim does not say so yet.
     private mutating func recallReturns(to place: Int, for member: inout Member, at now: Instant) {
         if records[place].member.id.epoch < member.id.epoch {
             let hadLeft = records[place].member.state == .left
@@ -194,21 +194,21 @@ package struct MemberTable: Sendable {
         records[place].returns.learn(member.relapseCount)
     }
 
-    /// How many members were given up within `duration` before `now`, and are still.
+    /// How many members were declared dead within `duration` before `now`, and are still dead.
     func countDeaths(until now: Instant, within duration: Duration) -> Int {
         places.count { place in
             records[place].member.state == .dead && records[place].expiresAt + duration > now + retention
         }
     }
 
-    /// Whether the member at `place`, which is dead, was given up after `instant`.
+    /// Whether the dead member at `place` was declared dead after `instant`.
     func wasGivenUp(_ place: Int, after instant: Instant) -> Bool {
         records[place].expiresAt > instant + retention
     }
 
-    /// Takes back that the member at `place` was given up, which nobody else has been told; returns what it was.
+    /// Retracts a death that this node declared while it was cut off and never gossiped; returns the member's previous record.
     ///
-    /// The verdict stands, and the result is `nil`, when somebody else has its address now.
+    /// The member stays dead, and the result is `nil`, if another member has its address now.
     mutating func takeBackVerdict(on place: Int) -> Member? {
         precondition(records[place].isGivenUpBlindly, "\(records[place].member) was not given up blindly")
         let previous = records[place].member
@@ -218,7 +218,7 @@ package struct MemberTable: Sendable {
         return previous
     }
 
-    /// Lets the node say something new about itself.
+    /// Replaces this node's own record.
     mutating func setLocal(_ member: Member) {
         precondition(
             member.id.hasSameName(as: records[Self.localPlace].member.id), "\(member) is not this node")
@@ -229,7 +229,7 @@ package struct MemberTable: Sendable {
         body(&records[place])
     }
 
-    /// Adds what a claim that is no news otherwise says about the capabilities of the member at `place`.
+    /// Adds the capabilities of `member` to the record at `place`, even if the claim changes nothing else.
     mutating func learnCapabilities(of member: Member, at place: Int) {
         guard records[place].member.id == member.id,
             !records[place].member.capabilities.isSuperset(of: member.capabilities)
@@ -238,7 +238,7 @@ package struct MemberTable: Sendable {
         capabilityRevision += 1
     }
 
-    /// Forgets the tombstones that have expired, and returns where they were, which can be read until somebody else comes.
+    /// Removes the expired tombstones and returns their places, whose records stay readable until the next insertion.
     package mutating func removeExpired(at now: Instant) -> [Int] {
         let expired = places.filter { records[$0].expiresAt <= now }
         for place in expired { remove(place) }
@@ -277,7 +277,7 @@ package struct MemberTable: Sendable {
     private mutating func replace(at place: Int, with claim: MemberClaim, expiresAt: Instant) {
         account(for: place, entering: false)
         if records[place].member.id != claim.member.id {
-            // Another process may run elsewhere.
+            // The new process may run on another host.
             records[place].roundTrip = RoundTripEstimate()
             records[place].refusedAt = nil
         }
@@ -296,7 +296,7 @@ package struct MemberTable: Sendable {
         freePlaces.append(Int32(place))
     }
 
-    /// Adds the member at `place` to, or takes it out of, everything that sums up.
+    /// Adds the member at `place` to the counts, the fingerprint and the address index, or removes it from them.
     private mutating func account(for place: Int, entering: Bool) {
         let record = records[place]
         let change = entering ? 1 : -1
@@ -363,7 +363,7 @@ extension MemberTable {
         return sums
     }
 
-    /// In which of `partCount` parts the member at `place` is: a matter of its name.
+    /// The part, out of `partCount`, to which the member at `place` belongs; it depends only on the name.
     ///
     /// - Precondition: `partCount` is a power of two.
     package func part(of place: Int, _ partCount: Int) -> Int {

@@ -1,10 +1,10 @@
-/// Finds places in a table by the hash of what is there: open addressing, without any of Swift's random hashing.
+/// A hash index from a name or address to a place in the ``MemberTable``, with open addressing and without Swift's random hashing.
 ///
-/// Different things may have one hash, so the caller decides which of the candidates is meant.
+/// Hashes can collide, so the caller decides which of the candidates matches.
 struct PlaceIndex: Sendable {
     private struct Entry: Sendable {
         var hash: UInt64
-        /// `nil` where nothing is; probing ends there.
+        /// `nil` in an empty bucket, where linear probing ends.
         var place: Int32?
     }
 
@@ -12,7 +12,7 @@ struct PlaceIndex: Sendable {
     private var entries: [Entry] = []
     private(set) var count = 0
 
-    /// The first place under `hash` that is the one meant.
+    /// The first place stored under `hash` that satisfies `isMeant`.
     func place(under hash: UInt64, where isMeant: (Int) -> Bool) -> Int? {
         guard count > 0 else { return nil }
         let mask = entries.count - 1
@@ -38,7 +38,7 @@ struct PlaceIndex: Sendable {
         while let other = entries[hole].place, other != Int32(place) { hole = (hole + 1) & mask }
         guard entries[hole].place != nil else { return }
         count -= 1
-        // Moves up what was displaced by the removed entry, so that no marks of removal are needed.
+        // Shifts the following entries back into the hole, so that no deletion markers are needed.
         var next = (hole + 1) & mask
         while entries[next].place != nil {
             let home = Int(truncatingIfNeeded: entries[next].hash) & mask

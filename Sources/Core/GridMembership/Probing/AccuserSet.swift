@@ -1,5 +1,6 @@
-/// The members that tried to reach a suspected one and did not, by their places: up to four, which is as many as make a
-/// difference.
+/// The places of the observers (accusers) of a suspicion: the members that have tried and failed to reach the suspect.
+///
+/// It keeps up to four, because more would not shorten the timeout.
 ///
 /// Source: Dadgar, Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate Failure Detection" (2018),
 /// section IV-B: the more members suspect independently, the sooner a suspicion may end.
@@ -7,7 +8,7 @@ package struct AccuserSet: Hashable, Sendable {
     /// How many accusers are kept.
     package static let capacity = 4
 
-    /// In the order in which they came; -1 beyond ``count``.
+    /// The observers in the order of insertion; -1 beyond ``count``.
     private var places = SIMD4<Int32>(repeating: -1)
     package private(set) var count = 0
     /// How many of them were refused or reset by the suspected member's machine.
@@ -17,7 +18,7 @@ package struct AccuserSet: Hashable, Sendable {
 
     package var isEmpty: Bool { count == 0 }
 
-    /// Adds the member at `place`; returns whether that says anything new.
+    /// Adds the member at `place`; returns `false` if it is already included or the set is full.
     @discardableResult
     package mutating func insert(_ place: Int, wasRefused: Bool = false) -> Bool {
         let place = Int32(place)
@@ -30,7 +31,7 @@ package struct AccuserSet: Hashable, Sendable {
         return true
     }
 
-    /// Adds what another attempt has found out.
+    /// Adds the observers of another failed probe.
     package mutating func formUnion(_ other: AccuserSet) {
         let isRefused = other.refusedCount == other.count
         for index in 0..<other.count { insert(Int(other.places[index]), wasRefused: isRefused) }

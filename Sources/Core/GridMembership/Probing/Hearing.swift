@@ -1,15 +1,15 @@
 import GridDeterminism
 
-/// When this node heard others and when it could not: what tells its own faults from theirs.
+/// Records when this node received messages, stalled or was cut off, to distinguish its own faults from those of other members.
 struct Hearing {
-    /// For how long after an interruption it explains what goes wrong.
+    /// For how long after a stall or isolation this node attributes failures to that interruption.
     static let forgivenessTime = Duration.seconds(60)
 
     private let probeInterval: Duration
     /// When any member was heard for the first time.
     private(set) var firstHeardAt: Instant?
     private var lastHeardAt = Instant.zero
-    /// When somebody was last heard after nobody had been for a while.
+    /// When this node last received a message after having been cut off.
     private var lastSilenceEndedAt: Instant?
     private var lastReunionAt: Instant?
     private var lastStallAt: Instant?
@@ -17,7 +17,7 @@ struct Hearing {
 
     init(probeInterval: Duration) { self.probeInterval = probeInterval }
 
-    /// Notes that a member is heard; returns for how long the node was cut off before, if it was.
+    /// Records a message from any member; returns the length of the preceding silence if this node was cut off.
     mutating func heardSomebody(at now: Instant) -> Duration? {
         let endedSilence = isCutOff(at: now) ? silence(at: now) : nil
         if endedSilence != nil, firstHeardAt != nil { lastSilenceEndedAt = now }
@@ -26,38 +26,38 @@ struct Hearing {
         return endedSilence
     }
 
-    /// A member turned out to run that this node had given up, and not because it was cut off.
+    /// Records that a dead member has turned out to be running, unless this node had declared it dead while cut off.
     mutating func reunited(at now: Instant) { lastReunionAt = now }
 
-    /// The node was held up; if that `isLong`, others, or this node, could give somebody up meanwhile.
+    /// Records a stall of this node; `isLong` means that it lasted long enough for a suspicion to time out.
     mutating func stalled(isLong: Bool, at now: Instant) {
         lastStallAt = now
         if isLong { lastLongStallAt = now }
     }
 
-    /// For how long nobody has been heard.
+    /// The time since this node last received a message from any member.
     func silence(at now: Instant) -> Duration { now.elapsed(since: lastHeardAt) }
 
-    /// Whether the node has heard nobody for so long that it is the one to blame.
+    /// Whether this node has received nothing for so long that its own connectivity is the likely fault.
     func isCutOff(at now: Instant) -> Bool { silence(at: now) > probeInterval * 2 }
 
-    /// Whether the node was held up just now: then it knows why others did not hear it.
+    /// Whether this node stalled just now, which explains why other members did not hear from it.
     func wasHeldUp(at now: Instant) -> Bool { age(of: lastStallAt, at: now) < probeInterval * 2 }
 
-    /// Whether the node was held up for long, or cut off, within ``forgivenessTime``.
+    /// Whether this node had a long stall or was cut off within ``forgivenessTime``.
     func wasInterrupted(at now: Instant) -> Bool {
         min(age(of: lastLongStallAt, at: now), age(of: lastSilenceEndedAt, at: now)) <= Self.forgivenessTime
     }
 
-    /// Whether a partition seems to have healed just now: members speak that this node had given up.
+    /// Whether a partition seems to have healed just now, because members that this node considered dead are running.
     ///
-    /// Who was held up itself has given them up by mistake.
+    /// It is `false` after a long stall of this node, which may then have declared them dead by mistake.
     func isReunited(at now: Instant) -> Bool {
         age(of: lastReunionAt, at: now) < .seconds(10)
             && age(of: lastLongStallAt, at: now) > Self.forgivenessTime
     }
 
-    /// What has never happened is older than everything.
+    /// The time since `event`, or the maximum if it has never happened.
     private func age(of event: Instant?, at now: Instant) -> Duration {
         event.map(now.elapsed) ?? .seconds(Int64.max)
     }

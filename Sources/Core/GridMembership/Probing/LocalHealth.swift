@@ -1,7 +1,7 @@
-/// How well this node itself works, by what it should have heard and did not.
+/// A score of this node's own health, based on the replies that it expected and missed.
 ///
-/// A node that is slow, or whose network is, takes others for dead. So it probes less often and waits longer the worse
-/// its own health is.
+/// A node that is slow, or has a slow network, mistakes healthy members for dead. So the worse its score is, the less often
+/// it probes and the longer it waits.
 ///
 /// Source: Dadgar, Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate Failure Detection" (2018),
 /// section IV-A.
@@ -17,9 +17,9 @@ package struct LocalHealth: Hashable, Sendable {
     /// By how much intervals and timeouts are longer than configured.
     package var multiplier: Int { score + 1 }
 
-    /// An answer came in time.
+    /// Lowers the score, because a reply arrived in time.
     package mutating func improve() { score = max(0, score - 1) }
 
-    /// `count` things should have happened and did not.
+    /// Raises the score by `count` signs of trouble, such as missed replies.
     package mutating func worsen(by count: Int = 1) { score = min(Self.worstScore, score + count) }
 }

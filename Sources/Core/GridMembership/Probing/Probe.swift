@@ -18,16 +18,16 @@ package struct Probe: Hashable, Sendable {
         case none
         /// Ask other members to try.
         case askOthers
-        /// Give up: nobody heard from the target.
+        /// End the probe as failed, because neither this node nor a helper reached the target.
         case fail
     }
 
-    /// Who is probed, and at which place it is known.
+    /// The probed member, followed by its place in the table.
     package let target: NodeID
     package let place: Int
     /// The number by which answers are recognised.
     package let sequence: UInt32
-    /// How long others may try before they say that they do not reach the target either.
+    /// The timeout after which a helper sends a negative acknowledgement.
     package let patience: Duration
     /// How long the second phase lasts.
     private let indirectTimeout: Duration
@@ -35,16 +35,16 @@ package struct Probe: Hashable, Sendable {
     /// When ``reachedDeadline(at:)`` is due.
     package private(set) var deadline: Instant
 
-    /// How many others were asked.
+    /// How many helpers were asked.
     package private(set) var helperCount = 0
-    /// Those who said that they do not reach the target either.
+    /// The places of the helpers that have sent a negative acknowledgement.
     private var silentHelpers: [Int] = []
-    /// How many those are.
+    /// The number of negative acknowledgements.
     package var silentCount: Int { silentHelpers.count }
-    /// As many of them as are named when the target is suspected.
+    /// The first of those helpers, which count as observers if the target is suspected.
     package private(set) var accusers = AccuserSet()
 
-    /// Begins an attempt that waits for `directTimeout`, and then for as long again up to twice that.
+    /// Begins a probe that waits `directTimeout` for a direct answer, and then one to two times as long for the helpers.
     package init(
         of target: NodeID, at place: Int, sequence: UInt32, now: Instant, directTimeout: Duration,
         wholeTimeout: Duration
@@ -57,15 +57,15 @@ package struct Probe: Hashable, Sendable {
         deadline = now + directTimeout
     }
 
-    /// How many answers this node should have heard: who was asked at least says that the target is silent.
+    /// How many expected replies did not arrive: each helper owes at least a negative acknowledgement.
     var missedCount: Int { helperCount == 0 ? 1 : helperCount - silentCount }
 
-    /// Whether an answer is still the target's own.
+    /// Whether the probe is still in its first phase, before helpers are asked.
     package var isDirect: Bool { phase == .awaitingDirectAnswer }
 
     /// Moves on when the deadline has passed.
     ///
-    /// The second phase has its full length even when the call comes late: a driver that was held up may not have
+    /// The second phase has its full length even when the call comes late: a driver that stalled may not have
     /// read the answers yet.
     package mutating func reachedDeadline(at now: Instant) -> DeadlineAction {
         guard now >= deadline else { return .none }
@@ -79,16 +79,14 @@ package struct Probe: Hashable, Sendable {
         }
     }
 
-    /// No direct answer can come any more.
+    /// Ends the direct phase at once, because the connection is lost and no direct answer can arrive.
     package mutating func wasRefused(at now: Instant) {
         if phase == .awaitingDirectAnswer { deadline = now }
     }
 
     package mutating func asked(_ helperCount: Int) { self.helperCount += helperCount }
 
-    /// One of those who were asked does not reach the target either; when none does, waiting is over.
-    ///
-    /// `helper`: where that one is known.
+    /// Records a negative acknowledgement from the helper at the place `helper`; the probe fails once every helper has sent one.
     package mutating func heardOfSilence(from helper: Int, wasRefused: Bool, at now: Instant) {
         guard !silentHelpers.contains(helper) else { return }
         silentHelpers.append(helper)
@@ -96,6 +94,6 @@ package struct Probe: Hashable, Sendable {
         if silentCount >= helperCount { deadline = min(deadline, now) }
     }
 
-    /// Gives the answers more time, because this node was held up.
+    /// Extends the deadline, because this node has stalled.
     package mutating func postpone(by duration: Duration) { deadline = deadline + duration }
 }

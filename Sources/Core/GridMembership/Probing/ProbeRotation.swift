@@ -13,24 +13,24 @@ package struct ProbeRotation: Sendable {
 
     package init() {}
 
-    /// How many members take part.
+    /// How many members are in the rotation.
     package var count: Int { order.count }
 
-    /// Whether the member at `place` takes part.
+    /// Whether the member at `place` is in the rotation.
     ///
     /// - Complexity: O(n).
     package func contains(_ place: Int) -> Bool { order.contains(Int32(place)) }
 
-    /// Lets the member at `place` take part.
+    /// Adds the member at `place` at a random position.
     ///
-    /// - Precondition: it does not take part already.
+    /// - Precondition: The member is not in the rotation yet.
     package mutating func insert(_ place: Int, using random: inout SeededRandom) {
         let index = random.next(below: order.count + 1)
         order.insert(Int32(place), at: index)
         if index < position { position += 1 }
     }
 
-    /// Lets the member at `place` take part no longer.
+    /// Removes the member at `place` from the rotation.
     package mutating func remove(_ place: Int) {
         guard let index = order.firstIndex(of: Int32(place)) else { return }
         order.remove(at: index)

@@ -1,9 +1,9 @@
 import GridDeterminism
 import GridIdentity
 
-/// The probes of this node: whose turn it is, how long an answer may take, and who is asked for help.
+/// Runs this node's probes: chooses their targets, timeouts and helpers.
 struct Prober {
-    /// How many probes a node carries out at the same time; hints beyond that are ignored.
+    /// The maximum number of concurrent probes; requests for further ones are ignored.
     private static let maximumProbeCount = 16
     private static let measuringInterval = Duration.milliseconds(10)
 
@@ -15,7 +15,7 @@ struct Prober {
     /// The places of members in other zones whose round trip is unknown, and when the next of them is probed.
     private var unmeasured: [Int] = []
     private var nextMeasuringAt = Instant.distantFuture
-    /// The latest round trip to a member, until somebody takes it.
+    /// The latest measured round trip to a member, until `Membership.takeMeasurement()` takes it.
     var measurement: (member: NodeID, roundTrip: Duration)?
 
     var deadline: Instant { probes.reduce(min(nextTurnAt, nextMeasuringAt)) { min($0, $1.deadline) } }
@@ -40,7 +40,7 @@ struct Prober {
             unmeasured.removeAll { $0 == place }
         }
         if !wasLive, member.state.isLive { rotation.insert(place, using: &context.random) }
-        // Who has contradicted has heard and was heard: what was asked before is answered by that.
+        // A refutation proves that the member receives and sends, so a pending probe of it is unnecessary.
         let hasContradicted = previous?.state == .suspect && member.state == .alive
         if previous?.id != member.id || !member.state.isLive || hasContradicted {
             probes.removeAll { $0.place == place }
@@ -48,7 +48,7 @@ struct Prober {
         if !wasLive, member.state == .alive { measure(place, &context) }
     }
 
-    /// Has a member of another zone probed ahead of its turn while its round trip is unknown: requests are routed by that.
+    /// Schedules an early probe of a member in another zone whose round trip is unknown, because requests are routed by round trip.
     private mutating func measure(_ place: Int, _ context: inout MembershipContext) {
         guard !unmeasured.contains(place), nextTurnAt != .distantFuture,
             context.table[place].roundTrip.path == nil,
@@ -58,7 +58,7 @@ struct Prober {
         nextMeasuringAt = min(nextMeasuringAt, context.now + Self.measuringInterval)
     }
 
-    /// Gives the answers more time, because this node was held up.
+    /// Extends the deadlines of all probes, because this node has stalled.
     mutating func postpone(by duration: Duration) {
         for index in probes.indices { probes[index].postpone(by: duration) }
     }
@@ -74,7 +74,7 @@ struct Prober {
             nextMeasuringAt = unmeasured.isEmpty ? .distantFuture : context.now + Self.measuringInterval
         }
         guard context.now >= nextTurnAt else { return }
-        // Who is held down has to show that all is well, and that takes probes.
+        // A held-down node does not slow its probes, because it needs them to prove that it is healthy.
         let interval = context.configuration.probeInterval * (isHeldDown ? 1 : context.health.multiplier)
         // Turns that were missed are not made up for.
         nextTurnAt = (nextTurnAt + interval > context.now ? nextTurnAt : context.now) + interval
@@ -97,7 +97,7 @@ struct Prober {
         ping(for: probe, &context)
     }
 
-    /// Probes the member at `place`, or asks others at once: what it was asked is lost with the connection.
+    /// Probes the member at `place`, or asks helpers at once if a probe is pending, because its ping was lost with the connection.
     mutating func lostConnection(to place: Int, _ context: inout MembershipContext) {
         guard let index = probes.firstIndex(where: { $0.place == place }) else {
             return probe(place, &context)
@@ -115,7 +115,7 @@ struct Prober {
         }
     }
 
-    /// Asks others to try wherever the time for a direct answer has passed; ends and returns the probes that have failed.
+    /// Asks helpers for each probe whose direct phase has timed out; removes and returns the probes that have failed.
     mutating func takeFailed(_ context: inout MembershipContext) -> [Probe] {
         var failed: [Probe] = []
         for index in probes.indices {
@@ -129,13 +129,13 @@ struct Prober {
         return failed
     }
 
-    /// The places of as many random members as are told news at a time.
+    /// The places of the randomly chosen recipients of one gossip round.
     func listeners(_ context: inout MembershipContext) -> [Int] {
         rotation.sample(context.configuration.gossipFanout, using: &context.random)
     }
 
-    /// Who is asked to try to reach the member at `place`: anybody, or when something is wrong, those who are likeliest to
-    /// answer: who was heard lately, or at least is not suspected.
+    /// Chooses helpers for probing the member at `place`: at random, or, if this node is unhealthy or has drawn a suspect, among
+    /// the unsuspected members, preferring those that it has heard from lately.
     func helpers(besides place: Int, _ context: inout MembershipContext) -> [Int] {
         let (table, count) = (context.table, context.configuration.indirectProbeCount)
         let drawn = rotation.sample(count, excluding: place, using: &context.random)
@@ -185,9 +185,9 @@ struct Prober {
     /// Whether the member at `place` has not answered, and others are trying.
     func isAskingOthers(about place: Int) -> Bool { probes.contains { $0.place == place && !$0.isDirect } }
 
-    /// `answerer`, which is at `place`, is there: ends the probe that asked it, and returns whether there is one.
+    /// Handles an answer from `answerer`, which is at `place`; ends the matching probe and returns whether there was one.
     ///
-    /// A late answer only shows how long the member takes. Another node at the same address does not speak for the target.
+    /// A late answer only updates the round trip estimate. An answer from another node at the same address does not end the probe.
     mutating func receivedAnswer(
         from answerer: NodeID, at place: Int?, to sequence: UInt32, _ context: inout MembershipContext
     ) -> Bool {
@@ -207,14 +207,14 @@ struct Prober {
         return true
     }
 
-    /// A member that was asked for help has heard from the target.
+    /// Ends a probe successfully, because a helper has reached the target.
     mutating func receivedRelayedAnswer(to sequence: UInt32, _ context: inout MembershipContext) {
         guard let index = indirectProbe(sequence) else { return }
         probes.remove(at: index)
         context.health.improve()
     }
 
-    /// A member that was asked for help has heard nothing from the target.
+    /// Records a helper's negative acknowledgement.
     mutating func receivedSilence(from helper: Int, sequence: UInt32, wasRefused: Bool, at now: Instant) {
         guard let index = indirectProbe(sequence) else { return }
         probes[index].heardOfSilence(from: helper, wasRefused: wasRefused, at: now)

@@ -34,7 +34,7 @@ struct RelayedProbes {
         context.send(.ping(sequence: relay.sequence), to: address, about: place)
     }
 
-    /// Passes an answer on, if somebody has asked for it.
+    /// Forwards the target's answer to the member that requested the probe, if there is one.
     mutating func receivedAnswer(from target: NodeID, to sequence: UInt32, _ context: inout MembershipContext)
     {
         guard let index = relays.firstIndex(where: { $0.sequence == sequence && $0.target == target })
@@ -45,7 +45,7 @@ struct RelayedProbes {
             about: context.table.place(named: target.name))
     }
 
-    /// Tells those who asked that this node does not reach the target either.
+    /// Sends a negative acknowledgement for each relayed probe that has timed out, and removes the probe.
     mutating func expire(_ context: inout MembershipContext) {
         let now = context.now
         for relay in relays where relay.expiresAt <= now && context.configuration.isLifeguardEnabled {
@@ -58,12 +58,12 @@ struct RelayedProbes {
         relays.removeAll { $0.expiresAt <= now }
     }
 
-    /// No answer of `target` can come any more.
+    /// Times out the probes of `target` at once, because the connection is lost and no answer can arrive.
     mutating func lostConnection(to target: NodeID, at now: Instant) {
         for index in relays.indices where relays[index].target == target { relays[index].expiresAt = now }
     }
 
-    /// Gives the answers more time, because this node was held up.
+    /// Extends the deadlines of all relayed probes, because this node has stalled.
     mutating func postpone(by duration: Duration) {
         for index in relays.indices { relays[index].expiresAt = relays[index].expiresAt + duration }
     }

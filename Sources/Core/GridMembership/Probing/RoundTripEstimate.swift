@@ -46,11 +46,11 @@ package struct RoundTripEstimate: Hashable, Sendable {
         pending = Pending(sequence: sequence, sentAt: now)
     }
 
-    /// Learns from the answer to the latest ping, even if nobody waits for it any more; returns how long it took at least.
+    /// Records the answer to the latest ping, even if its probe has ended; returns a lower bound of the round trip.
     ///
-    /// Which of two pings with one number was answered is not known. So the time since the second one counts: a loss does not
-    /// make the member seem slow, and one that is slow soon has enough time to answer the first. An answer that takes longer
-    /// than `limit` tells nothing about the next one.
+    /// A repeated ping has the same sequence number, so the time counts from the last one sent. A lost ping thus does not make the
+    /// member seem slow, and the timeout of a slow member soon grows enough for it to answer the first ping. An answer that takes
+    /// longer than `limit` is ignored, because it does not predict the next one.
     mutating func answered(
         _ sequence: UInt32, within limit: Duration, at now: Instant
     ) -> Duration? {
@@ -62,6 +62,6 @@ package struct RoundTripEstimate: Hashable, Sendable {
         return elapsed
     }
 
-    /// Within which time almost every answer comes: the average and four deviations.
+    /// The time within which almost every answer arrives: the average plus four deviations.
     package var bound: Duration { .nanoseconds(Int64(average + 4 * deviation)) }
 }

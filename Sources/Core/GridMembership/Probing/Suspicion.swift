@@ -2,17 +2,17 @@ package import GridDeterminism
 
 /// A member that did not answer, and the time that it has to refute before it is declared dead.
 ///
-/// Who does not reach the member itself, an accuser, keeps asking it, and declares it dead in the end. Everybody else
-/// only waits longer, for the accusers' verdict, and then looks for itself.
+/// An observer (accuser), which has itself failed to reach the member, keeps pinging it and finally declares it dead. Every other
+/// node waits longer, so that the observers decide first, and then probes the member itself.
 ///
 /// Source: Das, Gupta, Motivala, "SWIM" (DSN 2002), section 4.2.
 package struct Suspicion: Hashable, Sendable {
-    /// Where the member is known.
+    /// The member's place in the table.
     package let place: Int
     package private(set) var startedAt: Instant
-    /// Who does not reach the member: this node and those whom it asked; empty when it only heard of it.
+    /// The observers: this node and its helpers; empty if this node has only been told of the suspicion.
     package internal(set) var accusers = AccuserSet()
-    /// When something has to be decided unless the member refutes.
+    /// When the suspicion times out unless the member refutes it.
     package internal(set) var deadline = Instant.distantFuture
     /// When the member is asked again; `distantFuture` unless this node is an accuser.
     package internal(set) var nextPing = Instant.distantFuture
@@ -22,9 +22,9 @@ package struct Suspicion: Hashable, Sendable {
         startedAt = now
     }
 
-    /// Adds those who have just failed to reach the member, this node among them.
+    /// Adds the observers of a probe that has just failed, this node among them.
     ///
-    /// What a node has only heard of may be over: its own time begins when it finds out the same.
+    /// A suspicion learned from a peer may be stale, so the timeout restarts when this node's own probe first fails.
     mutating func join(_ accusers: AccuserSet, at now: Instant) {
         if self.accusers.isEmpty { startedAt = now }
         self.accusers.formUnion(accusers)

@@ -6,16 +6,16 @@ struct Suspicions {
     /// What is to be done about a suspected member.
     enum Verdict: Hashable {
         case wait
-        /// Nobody who has tried accuses it, or nobody else. The node tries itself, with others' help: then it or they are
-        /// further accusers, or the member hears of the suspicion at last.
+        /// The suspicion has too few observers, so probe the member: either this node and its helpers become observers, or the
+        /// member finally learns of the suspicion.
         case probe
         case declareDead(MemberChange.Reason)
     }
 
     private var suspicions: [Suspicion] = []
-    /// When a member last contradicted several others that did not reach it.
+    /// When a member last refuted a suspicion that had several observers.
     private var lastSharedDoubtAt: Instant?
-    /// No member was given up later than this while nobody was heard; `nil` when none was.
+    /// An upper bound for the time of the deaths that this node declared while it was cut off; `nil` if there are none.
     private var lastBlindVerdictAt: Instant?
 
     var count: Int { suspicions.count }
@@ -30,7 +30,7 @@ struct Suspicions {
         setDeadline(at: count - 1, context)
     }
 
-    /// Adds to what is known of the suspected member at `place`: `accusers`, this node among them, do not reach it.
+    /// Adds `accusers`, this node among them, to the observers of the suspected member at `place`.
     mutating func confirm(_ place: Int, by accusers: AccuserSet, _ context: borrowing MembershipContext) {
         guard let index = index(of: place) else { return }
         suspicions[index].join(accusers, at: context.now)
@@ -45,10 +45,10 @@ struct Suspicions {
 
     mutating func removeAll() { suspicions.removeAll() }
 
-    /// A member has contradicted several others that did not reach it.
+    /// Records that a member has refuted a suspicion that had several observers.
     mutating func refutedSharedDoubt(at now: Instant) { lastSharedDoubtAt = now }
 
-    /// Whether somebody is suspected whom several members do not reach, or was within `duration`.
+    /// Whether a suspicion with several observers is pending, or was refuted within `duration`.
     func hasSharedDoubt(in table: MemberTable, within duration: Duration, at now: Instant) -> Bool {
         lastSharedDoubtAt.map { now.elapsed(since: $0) < duration } ?? false
             || suspicions.contains { table[$0.place].accuserCount > 1 }
@@ -59,7 +59,7 @@ struct Suspicions {
         suspicions.filter { min($0.deadline, $0.nextPing) <= now }.map(\.place)
     }
 
-    /// Asks a member that is due again, or judges it if it has not refuted in time.
+    /// Pings a suspected member again, or decides what to do if its suspicion has timed out.
     mutating func pursue(_ place: Int, by local: borrowing LocalStanding, _ context: inout MembershipContext)
         -> Verdict
     {
@@ -76,7 +76,7 @@ struct Suspicions {
             return .wait
         }
         let (table, accuserCount) = (context.table, suspicions[index].accusers.count)
-        // Those count, too, whom a node that is cut off has given up, and a node that was given up itself.
+        // The cluster size includes the members that this node declared dead while cut off, and this node while it is held down.
         let memberCount = table.liveCount + table.blindlyGivenUp.count + (local.isHeldDown ? 1 : 0)
         let isCutOff = context.hearing.isCutOff(at: now)
         let sufficesAlone = isCutOff ? count == table.livePeerCount : memberCount < 4
@@ -87,16 +87,16 @@ struct Suspicions {
         return .declareDead(isCutOff ? .cutOff : table[place].isRefusing(at: now) ? .refused : .silent)
     }
 
-    /// Keeps the death of the member at `place` to this node, which hears nobody.
+    /// Marks the death of the member at `place` as declared while this node was cut off, and keeps it out of gossip.
     mutating func gaveUpBlindly(_ place: Int, _ context: inout MembershipContext) {
         context.table.update(place) { $0.isGivenUpBlindly = true }
         context.gossip.remove(place)
         lastBlindVerdictAt = context.now
     }
 
-    /// The places of those whom this node gave up while it was cut off from a process that it has known since `instant`.
+    /// Returns the places of the members that this node declared dead after `instant` while it was cut off.
     ///
-    /// Verdicts that are older than the process stand: it does not show that anybody ran at that time.
+    /// `instant` is when this node learned of the peer that it now hears. Earlier deaths stand, as that peer proves nothing about them.
     mutating func takeBlindVerdicts(after instant: Instant, in table: MemberTable) -> [Int] {
         guard let latest = lastBlindVerdictAt, instant < latest else { return [] }
         let places = table.blindlyGivenUp
@@ -107,15 +107,15 @@ struct Suspicions {
 
     private func index(of place: Int) -> Int? { suspicions.firstIndex { $0.place == place } }
 
-    /// An accuser waits longer before it asks again when many are suspected, so that it does not send more for that.
+    /// Schedules the next ping of a suspect, later when many members are suspected, so that the total ping rate stays bounded.
     private mutating func schedulePing(at index: Int, _ context: borrowing MembershipContext) {
         let pause = max(context.configuration.minimumProbeTimeout, context.configuration.gossipInterval)
         suspicions[index].nextPing = context.now + pause * max(1, count / 8)
     }
 
-    /// Sets how long a suspected member has, by how many do not reach it.
+    /// Sets the deadline of a suspicion from the number of its observers.
     ///
-    /// Who has not tried itself waits as long as if nobody had confirmed: the accusers will decide before.
+    /// A node that is not an observer uses the longest timeout, so that the observers decide first.
     private mutating func setDeadline(at index: Int, _ context: borrowing MembershipContext) {
         let timeout = context.configuration.suspicionTimeout(
             liveMemberCount: max(1, context.table.liveCount), accusers: suspicions[index].accusers)
