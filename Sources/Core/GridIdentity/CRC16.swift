@@ -13,29 +13,29 @@ package enum CRC16 {
         guard _fastPath(bytes.count >= 8 && grid_crc16_is_accelerated()) else {
             return portableChecksum(of: bytes)
         }
-        // The bytes are lent for the call.
+        // Safe because `grid_crc16` reads only these bytes, of which there are at least eight, and does not keep the pointer.
         return unsafe bytes.withUnsafeBytes { unsafe grid_crc16($0.baseAddress, bytes.count) }
     }
 
-    /// The same on any processor.
+    /// The same result as ``checksum(of:)``, computed with tables on any processor.
     ///
-    /// Eight bytes are taken at a time: what each of them adds does not depend on the others, so the processor looks them up together.
+    /// It takes eight bytes at a time. Their table lookups are independent, so the processor runs them in parallel.
     ///
     /// Source: Kounavis and Berry, "Novel Table Lookup-Based Algorithms for High-Performance CRC Generation" (2008).
     @inline(never)
     package static func portableChecksum(of bytes: Span<UInt8>) -> UInt32 {
-        // Zeros in front change nothing, so it is the first group that may be short.
+        // Leading zeros do not change the checksum, so the incomplete group of bytes is taken first.
         let shortCount = bytes.count & 7
         var sum: UInt32 = 0
         var index = 0
         while index != shortCount {
-            // Here and below `index` is within the bytes: what follows the short group is whole ones.
+            // Safe here and below because `index` stays within `bytes`: only complete groups of eight follow the short one.
             sum ^= added(by: unsafe bytes[unchecked: index], at: index &- shortCount)
             index &+= 1
         }
         var marks = sum
         while index != bytes.count {
-            // The checksum so far is added to the first two bytes; the marks of these sums mean nothing.
+            // The checksum so far is folded into the first two bytes; the brace flags of these two lookups are ignored.
             let carried =
                 added(by: UInt8(truncatingIfNeeded: sum >> 8), at: 0)
                 ^ added(by: UInt8(truncatingIfNeeded: sum), at: 1)
@@ -50,15 +50,15 @@ package enum CRC16 {
         return sum & 0xFFFF | marks & ~0xFFFF
     }
 
-    /// What a byte adds at a position of its group, which counts modulo eight.
+    /// The contribution of `byte` at `position`, modulo eight, in its group.
     @inline(__always)
     private static func added(by byte: UInt8, at position: Int) -> UInt32 {
         table[(position & 7) &<< 8 &+ Int(byte)]
     }
 
-    /// What each possible byte adds: first when seven more bytes follow it, last when none does.
+    /// The contribution of each byte value at each position of a group, from seven following bytes down to none.
     ///
-    /// A brace has a mark above these sixteen bits, another one at each position, so that two do not cancel out.
+    /// A `{` also sets a flag above the 16 checksum bits, a different one for each position, so that two braces do not cancel out.
     private static let table = InlineArray<2_048, UInt32> { index in
         let (position, byte) = (index >> 8, UInt8(index & 255))
         var remainder = UInt16(byte) << 8

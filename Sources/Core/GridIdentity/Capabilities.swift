@@ -1,4 +1,4 @@
-/// What a member understands beyond wire 1.0.
+/// The protocol features that a member supports beyond wire version 1.0.
 ///
 /// A member announces them in every handshake and in gossip, and is sent only what it has announced. Unknown bits are kept, so
 /// that gossip passes them on. The numbers are part of the protocol.
@@ -26,7 +26,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Labelled entries, the invalidation of tags, change feeds, and members that own nothing.
     package static let labels = Capabilities(rawValue: 128)
 
-    /// Not a capability: the member wants no slots, which a weight on the wire cannot say, being at least 1.
+    /// Not a capability: the member wants no slots, which its weight cannot express because that is at least 1 on the wire.
     package static let ownsNothing = Capabilities(rawValue: 256)
     /// Questions about snapshots.
     package static let snapshots = Capabilities(rawValue: 512)
@@ -41,7 +41,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Forwarded requests and request batches with a script; a member without an interpreter declines them.
     package static let scripts = Capabilities(rawValue: 16_384)
 
-    /// Answers about a handoff also while the member misses others.
+    /// Answers to handoff polls even while the answering member is missing other members.
     package static let handoffReports = Capabilities(rawValue: 32_768)
     /// Leases for near copies: numbered invalidations, renewals and recalls.
     ///
@@ -59,7 +59,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let keyComparisons = Capabilities(rawValue: 2_097_152)
     /// The receipt for entries that were dropped because of an eviction stamp.
     package static let evictionReceipts = Capabilities(rawValue: 4_194_304)
-    /// Requests to drain the outboxes, which precede a notice.
+    /// Requests to drain the outboxes, so that a message or change event is not delivered before the writes that preceded it.
     package static let visibility = Capabilities(rawValue: 8_388_608)
     /// Updates with an upper bound on a counter as their condition.
     package static let counterBounds = Capabilities(rawValue: 16_777_216)

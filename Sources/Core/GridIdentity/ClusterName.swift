@@ -1,7 +1,6 @@
 /// The name that all members of one cluster share.
 ///
-/// It is compared before anything else a stranger says is believed, so a reused address cannot bridge two
-/// clusters.
+/// The handshake compares it before trusting a peer, so a reused address cannot bridge two clusters.
 package struct ClusterName: Hashable, Sendable {
     /// 1 to 255 bytes of UTF-8 without control characters.
     package let rawValue: String

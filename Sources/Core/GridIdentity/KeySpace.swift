@@ -1,4 +1,4 @@
-/// One of the numbered key spaces that a client can select.
+/// One of the numbered key spaces (Redis databases) that a client can choose with `SELECT`.
 ///
 /// All of them share one store, where each key has a *name*:
 ///
@@ -10,16 +10,16 @@
 ///
 /// So every name stands for exactly one key. Names are part of the protocol and of snapshots.
 ///
-/// What each write asks is inlinable; `gridbench sessions` shows it.
+/// The members that every write calls are inlinable; `gridbench sessions` measures the effect.
 @usableFromInline
 package struct KeySpace: Hashable, Sendable {
     @inlinable package static var count: Int { 16 }
     @inlinable package static var zero: KeySpace { KeySpace(0) }
     package static let all = (0..<UInt8(count)).map { KeySpace($0) }
-    /// What the names of keys begin with that are not in number 0.
+    /// The first byte of the name of every key outside key space 0.
     @inlinable package static var firstByte: UInt8 { 0xFF }
 
-    /// Its first two bytes make every release count the name to number 0.
+    /// The prefix that escapes a key of key space 0; its first two bytes make every release assign the name to that key space.
     ///
     /// The last two make its CRC-16 zero, and it has no brace; so the name has the slot that clients compute from the key. It is long,
     /// so that no key that a release up to 0.3.0 has stored begins with it by chance.
@@ -47,7 +47,7 @@ package struct KeySpace: Hashable, Sendable {
     /// What the names of all its keys begin with.
     package var prefix: [UInt8] { number == 0 ? [] : [Self.firstByte, number] }
 
-    /// Whether this key of number 0 differs from its name.
+    /// Whether `key`, in key space 0, needs the escape sequence in its name.
     @inlinable @inline(__always)
     package static func escapes(_ key: Span<UInt8>) -> Bool {
         _slowPath(!key.isEmpty && key[0] == firstByte) && escapeCount(of: key) != nil

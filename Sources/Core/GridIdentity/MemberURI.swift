@@ -1,7 +1,6 @@
 /// Which node a certificate is for: `gridcache://CLUSTER/NODE`.
 ///
-/// Certificates carry it among the alternative names of their subject. What a URI does not permit in a name is written
-/// as `%` and two hexadecimal digits.
+/// Certificates carry it as a subject alternative name. Characters that a URI does not permit are percent-encoded.
 ///
 /// Source: RFC 3986, section 2.1, and RFC 5280, section 4.2.1.6.
 package struct MemberURI: Hashable, Sendable {

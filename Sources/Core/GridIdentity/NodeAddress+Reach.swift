@@ -8,7 +8,7 @@ extension NodeAddress {
         return parts.count == 4 && parts[0] == "127" && parts.allSatisfy { UInt8($0) != nil }
     }
 
-    /// Whether the address means all addresses of this machine, so that it is none to connect to.
+    /// Whether the address stands for all interfaces of this machine, so that peers cannot connect to it.
     package var isWildcard: Bool { host == "0.0.0.0" || host == "::" }
 
     /// Whether the host is an IP address, which needs no looking up.

@@ -5,7 +5,7 @@ private import GridDeterminism
 /// Two spellings of one host are two addresses; members compare addresses only for equality. The synthesised `==`
 /// compares bytes, because a host is ASCII, which Unicode does not spell in two ways.
 package struct NodeAddress: Hashable, Sendable {
-    /// A ``StableHash`` of host and port; kept, because whoever sends a message looks for the way to an address.
+    /// A ``StableHash`` of host and port, cached because every message that is sent looks up the route to its address.
     package let stableHash: UInt64
     /// A host name, an IPv4 address, or an IPv6 address without brackets: 1 to 255 bytes of ASCII.
     package let host: String

@@ -1,11 +1,10 @@
-/// Who a cluster member is: a name that the operator chose and the epoch of one life of its process.
+/// The identity of a member: the name that the operator chose, and the epoch of its process.
 ///
-/// A restarted process keeps its name and takes a higher epoch, so its former self is replaced at once instead
-/// of being argued with.
+/// A restarted process keeps its name and takes a higher epoch, so it replaces its predecessor at once.
 package struct NodeID: Hashable, Sendable {
     /// The operator's name for the node: 1 to 255 bytes of UTF-8 without control characters.
     package let name: String
-    /// Wall-clock milliseconds at which this life of the process began.
+    /// The start time of the process, in wall-clock milliseconds.
     package let epoch: UInt64
 
     /// Makes an identity.
@@ -31,14 +30,14 @@ extension NodeID: Comparable {
         return left.epoch < right.epoch
     }
 
-    /// Whether both are the same life of the same node; names are compared by their bytes.
+    /// Whether both have the same name and epoch; names are compared by their bytes.
     ///
     /// The synthesised hash treats two spellings of one name alike. That is sound: what is equal hashes equally.
     package static func == (left: NodeID, right: NodeID) -> Bool {
         left.epoch == right.epoch && left.hasSameName(as: right)
     }
 
-    /// Whether both are lives of the same node; names are compared by their bytes.
+    /// Whether both have the same name, whatever their epochs; names are compared by their bytes.
     package func hasSameName(as other: NodeID) -> Bool {
         name.hasSameBytes(as: other.name)
     }

@@ -1,4 +1,4 @@
-/// Bytes as they stand in a URI (RFC 3986, section 2.1).
+/// The percent-encoding of bytes in a URI (RFC 3986, section 2.1).
 package enum PercentCoding {
     /// The bytes that `text` stands for; `nil` when a percent sign is not followed by two hexadecimal digits.
     package static func bytes(_ text: some StringProtocol) -> [UInt8]? {
@@ -18,7 +18,7 @@ package enum PercentCoding {
         return bytes
     }
 
-    /// The text that `text` stands for; `nil` when it is none.
+    /// Decodes `text`; returns `nil` if an escape is malformed or the result is not UTF-8.
     package static func text(_ text: some StringProtocol) -> String? {
         bytes(text).flatMap { String(validating: $0, as: UTF8.self) }
     }

@@ -1,7 +1,7 @@
 /// One of the equal parts of all slots: those whose numbers agree in their lowest bits.
 ///
-/// A division has 1, 2, 4, 8, 16, 32 or 64 parts. Shards are made of slots in the same way, so where there are as many shards a
-/// part is made of whole ones.
+/// The slots are divided into 1, 2, 4, 8, 16, 32 or 64 parts. Slots are assigned to shards in the same way, so a part consists of
+/// whole shards if there are at least as many shards as parts.
 package struct SlotPart: Hashable, Sendable {
     /// How many parts a division has at most.
     package static let maximumCount = 64

@@ -1,6 +1,6 @@
 /// A set of slots: one bit for each of the 16,384.
 ///
-/// Adding and asking are inlinable, because placing the slots asks for each of them; `gridbench simulator` shows it.
+/// Insertion and lookup are inlinable, because a placement change calls them for every slot (see `gridbench simulator`).
 @usableFromInline
 package struct SlotSet: Hashable, Sendable {
     private static let wordCount = KeySlot.count / 64

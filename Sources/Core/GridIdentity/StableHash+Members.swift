@@ -1,7 +1,7 @@
 package import GridDeterminism
 
 extension StableHash {
-    /// Begins with the name and the epoch of each member; snapshots store such hashes.
+    /// Starts a hash with the name and the epoch of each member; snapshots store such hashes.
     package init(of members: [NodeID]) {
         self.init()
         for member in members {

@@ -1,19 +1,19 @@
 extension String {
     /// Whether both texts have the same UTF-8 bytes.
     ///
-    /// The standard library's `==` also accepts another spelling of the same characters, such as an accent that
-    /// follows its letter. Stable hashes and the wire see the bytes, so identities are compared by bytes as well. A
-    /// structure that is sorted by one order and searched by the other loses what it holds.
+    /// The standard library's `==` also accepts canonically equivalent Unicode, such as "é" and "e" with a combining accent.
+    /// Stable hashes and the wire format use the bytes, so identities are compared by bytes as well. Mixing the two comparisons
+    /// would make searches in a sorted collection miss elements.
     package func hasSameBytes(as other: String) -> Bool {
-        // Short texts are stored in place, so equal ones nearly always look the same.
+        // Fast path: short strings are stored inline, so equal ones nearly always have the same bit pattern.
         if looksLike(other) { return true }
-        // Texts that differ for the standard library differ in their bytes, and it notices that quickly.
+        // Strings that `==` finds different also differ in their bytes, and `==` is faster than comparing the bytes.
         return utf8.count == other.utf8.count && self == other && utf8.elementsEqual(other.utf8)
     }
 
-    /// Whether both values have the same bits, and so the same text; the converse does not hold.
+    /// Whether both `String` values have the same bit pattern, which implies the same bytes; the converse does not hold.
     private func looksLike(_ other: String) -> Bool {
-        // A string is a plain value of a few words, which are only compared.
+        // Safe because the loads stay within the two `String` values, and their bits are only compared, never dereferenced.
         unsafe withUnsafeBytes(of: self) { left in
             unsafe withUnsafeBytes(of: other) { right in
                 for offset in stride(from: 0, to: MemoryLayout<String>.size, by: 4) {
