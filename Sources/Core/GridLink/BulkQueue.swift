@@ -2,8 +2,8 @@ import GridWire
 
 /// Sends the large bulk messages of one connection in fragments, so that other messages can overtake them.
 ///
-/// The payloads of the fragments form a second stream of frames. Only a window of it is unacknowledged at a time, which bounds what
-/// a request waits behind, in the buffers of the transport as well.
+/// The payloads of the fragments form a second stream of frames. Only one window of that stream may be unacknowledged, which
+/// bounds the bytes that a request waits behind, including those in the transport's buffers.
 struct BulkQueue: Sendable {
     /// The largest payload of a fragment, and how many bytes one acknowledgement stands for.
     static let fragmentByteCount = 64 << 10

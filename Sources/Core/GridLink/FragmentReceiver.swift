@@ -2,7 +2,7 @@ import GridWire
 
 /// Joins the fragments that the peer's ``BulkQueue`` sends on one connection.
 struct FragmentReceiver: Sendable {
-    /// Absent before the first fragment, and while it is lent out.
+    /// `nil` before the first fragment, and while the caller of `lendDecoder()` holds the decoder.
     private var decoder: FrameDecoder?
     private var unacknowledgedByteCount = 0
 

@@ -9,7 +9,7 @@ package enum HandshakeKind {
     package static let welcome: UInt8 = 2
     /// From the side that accepted, when it does not: ``RefusalNotice``.
     package static let refusal: UInt8 = 3
-    /// From either side, without payload: asks for a sign of life.
+    /// From either side, without payload: asks for a pong.
     package static let ping: UInt8 = 4
     /// The answer to a ping, without payload.
     package static let pong: UInt8 = 5
@@ -50,7 +50,7 @@ package struct Hello: Hashable, Sendable {
 
     /// Reads a hello; what a newer minor version appended is skipped.
     static func decode(_ payload: Span<UInt8>) throws(LinkRefusal) -> Hello {
-        // Every unreadable hello is answered alike: a stranger learns nothing from the details.
+        // Every unreadable hello gets the same refusal, so that an unverified peer learns no details.
         guard let version = try? readVersion(payload) else { throw .malformedHello }
         // Another major version may have another layout behind its number.
         guard version.major == ProtocolVersion.current.major else { throw .unsupportedVersion }
@@ -63,8 +63,7 @@ package struct Hello: Hashable, Sendable {
         return ProtocolVersion(major: try reader.readUInt16(), minor: try reader.readUInt16())
     }
 
-    /// Requires that this node and the sender can talk, and that the sender is one of `provenNames`, where the transport has
-    /// found out who it may be.
+    /// Throws unless the sender is compatible with this node and is one of `provenNames`, the names authenticated by the transport.
     func check(for local: LinkIdentity, provenNames: [MemberURI]?) throws(LinkRefusal) {
         if let provenNames {
             let claimed = MemberURI(cluster: identity.cluster, nodeName: identity.node.name)
@@ -107,6 +106,6 @@ package enum LinkRefusal: UInt8, Error, Hashable, Sendable, CaseIterable {
     case malformedHello = 4
     /// The two nodes differ in their ``SharedSettings``.
     case otherSettings = 5
-    /// The certificate of one node is not for who it says it is.
+    /// The certificate of one node does not match the name that the node claims.
     case otherCertificate = 6
 }

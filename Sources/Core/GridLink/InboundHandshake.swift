@@ -1,13 +1,11 @@
 package import GridIdentity
 import GridWire
 
-/// The accepting side of a handshake: reads the first frame of a stranger before any other part of the node sees
-/// the connection.
+/// The accepting side of a handshake, which reads a peer's first frame before any other part of the node sees the connection.
 ///
-/// Only when the stranger proved to be of this cluster does the driver hand the connection to the state machine
-/// of the lane that was asked for.
+/// The driver hands the connection to the state machine of the requested lane only after the peer's hello has been accepted.
 package struct InboundHandshake: Sendable {
-    /// How a handshake stands after some bytes.
+    /// The state of the handshake after the bytes received so far.
     package enum Outcome: Hashable, Sendable {
         /// The hello has not arrived completely.
         case needsMoreBytes
@@ -20,26 +18,25 @@ package struct InboundHandshake: Sendable {
     private let local: LinkIdentity
     private var decoder = FrameDecoder(maximumPayloadByteCount: Hello.maximumByteCount)
 
-    /// The nodes that the stranger may be, where the transport has found out; it must be known before the first byte is
-    /// received.
+    /// The names that the transport has authenticated for the peer, if any; set them before the first byte is received.
     package var provenNames: [MemberURI]?
 
-    /// What the stranger says of itself, as soon as it could be read; for logs, because nothing proves it.
+    /// The identity in the peer's hello, once it has been read; it is unverified, and meant for logs.
     package private(set) var claimedIdentity: LinkIdentity?
 
-    /// The settings in which this node and the stranger differ, once it has said its own.
+    /// The settings in which this node and the peer differ, once the peer's hello has been read.
     package var conflict: SettingsConflict? {
         claimedIdentity.flatMap { SettingsConflict(local: local.settings, peer: $0.settings) }
     }
 
-    /// Whether the stranger began a hello and has not ended it.
+    /// Whether part of a hello has arrived, but not all of it.
     package var isUnderWay: Bool { decoder.bufferedByteCount > 0 }
 
     package init(local: LinkIdentity) {
         self.local = local
     }
 
-    /// Takes the bytes that the stranger sent.
+    /// Processes bytes from the peer.
     package mutating func receive(_ bytes: Span<UInt8>) -> Outcome {
         decoder.append(bytes)
         do throws(WireError) {
@@ -78,10 +75,10 @@ package struct InboundHandshake: Sendable {
     }
 }
 
-/// A stranger who proved to be a member of this cluster.
+/// A peer whose hello was accepted.
 package struct AcceptedPeer: Hashable, Sendable {
     package let hello: Hello
-    /// What arrived behind the hello.
+    /// The bytes that arrived after the hello.
     package let remainder: [UInt8]
 
     package init(hello: Hello, remainder: [UInt8]) {

@@ -7,7 +7,7 @@ package enum Lane: UInt8, Hashable, Sendable, CaseIterable {
     /// Requests of peers and replication batches.
     case data = 2
 
-    /// Whether its messages may be lost, repeated and overtaken, and so may travel as datagrams.
+    /// Whether its messages tolerate loss, duplication and reordering, and so may travel as datagrams.
     package var bearsLoss: Bool {
         switch self {
         case .control: true

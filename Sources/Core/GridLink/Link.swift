@@ -18,21 +18,21 @@ struct Link: Sendable {
         }
     }
 
-    /// What a message is for; it decides how much may wait before it.
+    /// The purpose of a message, which decides how many waiting bytes cause it to be refused.
     enum Purpose: Equatable {
-        /// To tell or to ask the peer something.
+        /// A request or a notification.
         case message
-        /// The same, if other messages may overtake it; so many bytes of its fragments may be unacknowledged.
+        /// A message that others may overtake; up to `window` bytes of its fragments may be unacknowledged.
         case bulk(window: Int)
-        /// To answer what the peer asked.
+        /// A reply to a request of the peer.
         case answer
-        /// The same, if the answer may wait for other output.
+        /// A reply that may wait to be written together with other output.
         case delayedAnswer
-        /// To ask whether the peer is there, or to acknowledge fragments. Few are under way, so they are never refused.
+        /// A ping or a fragment acknowledgement, which is never refused because few are in flight.
         case signOfLife
     }
 
-    /// How often a peer is told that its bytes are arriving, while they keep ending in the middle of a frame.
+    /// How often this node sends a pong while it is receiving a long frame, to show the peer that its bytes are arriving.
     private static let progressInterval = Duration.milliseconds(10)
 
     let address: NodeAddress
@@ -40,29 +40,29 @@ struct Link: Sendable {
     let openedAt: Instant
     /// Whether this node made the connection, and so knows where it leads.
     let isDialled: Bool
-    /// The nodes that the peer may be, where the transport has found out.
+    /// The names that the transport has authenticated for the peer, if any.
     var provenNames: [MemberURI]?
-    /// What the peer understands; nothing before the handshake is done.
+    /// The peer's capabilities; empty until the handshake is done.
     var capabilities: Capabilities = []
-    /// Absent while received bytes are being read.
+    /// `nil` while the caller of `LinkTable.beginReceiving` holds the decoder.
     var decoder: FrameDecoder?
     var fragments = FragmentReceiver()
     var bulk = BulkQueue()
     /// What was sent since the last flush.
     var output = WireWriter()
-    /// Whether the next flush writes it.
+    /// Whether the next flush writes `output`.
     var isDue = false
     /// How many bytes were flushed that have not left the driver.
     var unsentByteCount = 0
-    /// When the first message was sent after the last sign of life.
+    /// When the first message that expects an answer was sent since anything last arrived from the peer.
     var unansweredSince: Instant?
-    /// Whether a sign of life was asked for since then.
+    /// Whether the peer has been pinged since `unansweredSince`.
     var isPinged = false
-    /// Since when a probe has been without a sign of life.
+    /// When the pending probe of the peer began; `nil` once anything has arrived from it.
     var probedAt: Instant?
     /// When the peer is next told that its bytes are arriving; `nil` while no frame is incomplete.
     var progressDueAt: Instant?
-    /// Whether the table looks after the connection.
+    /// Whether the connection is in the table's `watched` list, which is checked for timeouts.
     var isWatched = false
     /// The largest datagram that the connection carries beside its stream; 0 when it carries none.
     var maximumDatagramByteCount = 0
@@ -74,14 +74,14 @@ struct Link: Sendable {
         isDialled = !phase.isEstablished
     }
 
-    /// When something has to be done about the connection if nothing happens; `nil` when it waits for nothing.
+    /// When the connection times out or the peer has to be pinged; `nil` when the connection waits for nothing.
     func deadline(_ configuration: LinkConfiguration) -> Instant? {
         guard phase.isEstablished else { return openedAt + configuration.connectTimeout }
         guard let since = unansweredSince else { return nil }
         return since + (isPinged ? configuration.silenceLimit : configuration.silenceLimit / 2)
     }
 
-    /// Why the connection cannot be counted on any more, if it cannot.
+    /// The reason to close the connection if it has timed out; otherwise `nil`.
     func reasonToGiveUp(at now: Instant, _ configuration: LinkConfiguration) -> LostLink.Reason? {
         guard phase.isEstablished else {
             return now >= openedAt + configuration.connectTimeout ? .handshakeTimedOut : nil
@@ -90,7 +90,7 @@ struct Link: Sendable {
         return now >= since + configuration.silenceLimit ? .silent : nil
     }
 
-    /// Since when the peer has been silent, if a connection that ends now has found its port closed, or has waited for a second or more.
+    /// When the peer's silence began, if the connection ends with a reset or after a wait of a second or more; otherwise `nil`.
     func silence(endingFor reason: LostLink.Reason, at now: Instant) -> Instant? {
         let since = probedAt ?? (phase.isEstablished ? unansweredSince : openedAt)
         return switch reason {
@@ -101,9 +101,9 @@ struct Link: Sendable {
         }
     }
 
-    /// A message was sent: from now on the peer has to show that it lives.
+    /// Starts the silence timeout, unless it is running, because a message that expects an answer was sent.
     mutating func noteMessage(at now: Instant) {
-        // What waits for the handshake counts from its end on.
+        // For messages that wait for the handshake, the timeout starts when the handshake ends.
         if phase.isEstablished, unansweredSince == nil { unansweredSince = now }
     }
 
@@ -114,7 +114,7 @@ struct Link: Sendable {
         probedAt = nil
     }
 
-    /// All complete frames were read; returns whether to send a sign of life, because the peer's ping may be far behind the next one.
+    /// Returns whether to send a pong after a read that ended inside a frame, because the peer's ping may be stuck behind that frame.
     mutating func noteProgress(isInFrame: Bool, at now: Instant) -> Bool {
         guard isInFrame, phase.isEstablished else {
             progressDueAt = nil
@@ -136,7 +136,7 @@ struct Link: Sendable {
         }
     }
 
-    /// How many bytes wait until the peer, or the way to it, takes them, without those in the bulk queue.
+    /// How many bytes have not left this node yet, without those in the bulk queue.
     var waitingByteCount: Int { output.count + unsentByteCount }
 }
 

@@ -9,7 +9,7 @@ package struct LinkID: Hashable, Sendable {
         self.rawValue = rawValue
     }
 
-    /// A small number that no other link of its table has at the same time, for tables of the driver.
+    /// A small index that is unique among the table's current links, which the driver can use for its own tables.
     package var place: Int { Int(rawValue & 0xFFFF_FFFF) }
 }
 
@@ -23,7 +23,7 @@ package enum LinkEffect: Hashable, Sendable {
     case sendDatagram(LinkID, [UInt8])
     /// Close the connection, sending what was written before. It is not reported as closed.
     case close(LinkID)
-    /// Pass this on to whoever looks after the node.
+    /// Pass this report on to the operator.
     indirect case report(LinkReport)
 }
 
@@ -37,7 +37,7 @@ package struct LostLink: Hashable, Sendable {
         case reset
         /// The handshake took too long.
         case handshakeTimedOut
-        /// Messages were sent and for too long nothing came back.
+        /// Messages were sent, and nothing arrived from the peer within the silence limit.
         case silent
         /// The peer turned this node down.
         case refused(LinkRefusal)
@@ -50,13 +50,13 @@ package struct LostLink: Hashable, Sendable {
     package let reason: Reason
     /// Whether messages may have reached the peer.
     package let wasEstablished: Bool
-    /// Whether this node made the connection; otherwise only the peer's word says that it is at ``address``.
+    /// Whether this node opened the connection; otherwise ``address`` is only what the peer claimed.
     package let isDialled: Bool
     /// Since when the peer counts as silent; `nil` unless the connection was established and waited for an answer.
     package let silentSince: Instant?
 }
 
-/// What a ``LinkTable`` has turned down since it was made.
+/// Counts of the messages, connections and datagrams that were refused or dropped in a ``LinkTable``.
 package struct LinkStatistics: Hashable, Sendable {
     /// Messages for which there was no room, because the peer did not take the earlier ones.
     package var refusedMessageCount: UInt64 = 0
@@ -72,7 +72,7 @@ package struct LinkStatistics: Hashable, Sendable {
     package init() {}
 }
 
-/// Bounds and waiting times of a ``LinkTable``.
+/// The limits and timeouts of a ``LinkTable``.
 package struct LinkConfiguration: Hashable, Sendable {
     /// How long connecting and the handshake together may take.
     package var connectTimeout: Duration = .seconds(2)
@@ -83,13 +83,12 @@ package struct LinkConfiguration: Hashable, Sendable {
     package var maximumRetryDelay: Duration = .seconds(2)
     /// At how many waiting bytes further messages are refused while the connection is being made.
     package var maximumQueuedByteCount = 1 << 20
-    /// At how many waiting bytes further messages are refused once the connection stands, because the peer does not
-    /// take them fast enough; answers excepted.
+    /// At how many waiting bytes further messages other than answers are refused on an established connection to a slow peer.
     package var maximumOutputByteCount = 16 << 20
     /// At how many waiting bytes further answers are refused.
     ///
-    /// The asker cannot know how large its answers are, and one that is not answered waits in vain; so there is more
-    /// room for them.
+    /// The limit is higher than for other messages, because the requester cannot know how large the answers will be, and would
+    /// wait in vain for one that is refused.
     package var maximumAnswerByteCount = 64 << 20
     /// The largest message that is accepted.
     package var maximumPayloadByteCount = 32 << 20

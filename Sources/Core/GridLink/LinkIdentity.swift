@@ -1,12 +1,12 @@
 package import GridIdentity
 
-/// What a node says of itself when a connection begins.
+/// The description of itself that a node sends in the handshake.
 package struct LinkIdentity: Hashable, Sendable {
     package let cluster: ClusterName
     package let node: NodeID
     /// Where peers reach the node: the address that others know it by, not the one of the socket.
     package let address: NodeAddress
-    /// What the node was configured with and its peers must have been, too.
+    /// The settings that must be equal on this node and its peers.
     package let settings: SharedSettings
     /// What the node understands.
     package let capabilities: Capabilities
@@ -22,7 +22,7 @@ package struct LinkIdentity: Hashable, Sendable {
         self.capabilities = capabilities
     }
 
-    /// The same for another process of the node.
+    /// A copy with the identity `node`, for when this node takes a new epoch.
     func renewed(as node: NodeID) -> LinkIdentity {
         LinkIdentity(
             cluster: cluster, node: node, address: address, settings: settings, capabilities: capabilities)

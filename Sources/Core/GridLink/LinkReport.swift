@@ -6,9 +6,9 @@ package struct LinkReport: Hashable, Sendable {
     package enum Trouble: Hashable, Sendable {
         /// The peer turned this node down.
         case refusedByPeer(RefusalNotice)
-        /// The peer accepted this node, but is nobody that this node can talk to.
+        /// The peer accepted this node, but this node refused the peer's welcome.
         case refusedPeer(LinkRefusal)
-        /// The peer sent bytes that are not what was agreed on; the connection was closed.
+        /// The peer sent bytes that violate the protocol; the connection was closed.
         case damaged
     }
 
@@ -17,7 +17,7 @@ package struct LinkReport: Hashable, Sendable {
     package let address: NodeAddress
     /// The cluster that this node belongs to.
     package let cluster: ClusterName
-    /// The settings that differ, when that is what is wrong and the peer said what its own are.
+    /// The settings that differ, if they are the reason and the peer has sent its own.
     package let conflict: SettingsConflict?
 
     package init(

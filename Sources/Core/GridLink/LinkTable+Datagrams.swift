@@ -4,14 +4,13 @@ import GridWire
 
 /// Datagrams beside the stream of a connection, where the transport has them.
 ///
-/// A message that fits into one does not wait for what was lost before it. It may be lost itself, arrive twice, or
-/// overtake others, so only lanes whose messages bear that use datagrams. Handshakes and signs of life stay on the
-/// stream.
+/// A message in a datagram does not wait for the retransmission of earlier ones. It may be lost, duplicated or reordered,
+/// so only lanes that tolerate this use datagrams. Handshakes, pings and pongs stay on the stream.
 extension LinkTable {
     /// The connection carries datagrams of up to `byteCount` bytes from now on; 0 for none.
     ///
-    /// A transport that has datagrams says so for every connection, and again when their size changes. It keeps few of
-    /// them waiting and drops the others: what is said in them is soon out of date.
+    /// A transport with datagrams calls this for every connection, and again when the size changes. It queues only a few
+    /// datagrams and drops the others, because their content is soon out of date.
     package mutating func offerDatagrams(upTo byteCount: Int, on link: LinkID) {
         precondition(byteCount >= 0, "no datagram has \(byteCount) bytes")
         guard lane.bearsLoss else { return }
@@ -36,16 +35,16 @@ extension LinkTable {
         return true
     }
 
-    /// Whether a datagram that arrived on `link` may be read: nothing is believed before the handshake is done.
+    /// Whether a datagram that arrived on `link` may be read, which requires that the handshake is done.
     ///
-    /// The welcome may be overtaken by what was said after it, so an early datagram is no fault of the peer.
+    /// A datagram may overtake the welcome, so an early one is not the peer's fault.
     package mutating func takesDatagram(on link: LinkID) -> Bool {
         let isEstablished = links.read(link.key) { $0.phase.isEstablished }
         if isEstablished == false { statistics.earlyDatagramCount += 1 }
         return isEstablished ?? false
     }
 
-    /// A datagram was readable: the peer lives.
+    /// Records that a valid datagram has arrived, which shows that the peer is alive.
     package mutating func heardDatagram(on link: LinkID) {
         _ = links.update(link.key) { $0.noteSignOfLife() }
     }

@@ -23,12 +23,12 @@ extension LinkTable {
         links.read(link.key) { $0.address }
     }
 
-    /// What both ends of a connection understand; nothing before the handshake is done.
+    /// The capabilities that both ends of a connection have; empty until the handshake is done.
     package func capabilities(of link: LinkID) -> Capabilities {
         local.capabilities.intersection(links.read(link.key) { $0.capabilities } ?? [])
     }
 
-    /// What this node and the member at `address` both understand; `nil` while no connection to it stands.
+    /// The capabilities that both this node and the member at `address` have; `nil` without an established connection.
     package func capabilities(at address: NodeAddress) -> Capabilities? {
         usableLink(to: address).flatMap { isEstablished($0) ? capabilities(of: $0) : nil }
     }
@@ -41,12 +41,12 @@ extension LinkTable {
     /// Whether there is a connection to `address`, in any phase.
     package func hasLink(to address: NodeAddress) -> Bool { usableLink(to: address) != nil }
 
-    /// Whether a connection to `address` stands.
+    /// Whether a connection to `address` is established.
     package func isConnected(to address: NodeAddress) -> Bool {
         usableLink(to: address).map { isEstablished($0) } ?? false
     }
 
-    /// When the handshake began that messages to `address` wait for, if they do.
+    /// When the pending handshake with `address` began; `nil` if messages to it are not waiting for one.
     package func handshakeStart(at address: NodeAddress) -> Instant? {
         guard let link = usableLink(to: address), !isEstablished(link) else { return nil }
         return links.read(link.key) { $0.openedAt }

@@ -2,17 +2,17 @@ import GridCollections
 package import GridDeterminism
 package import GridIdentity
 
-/// Connections that never come about, and peers that fall silent.
+/// Timeouts for handshakes and for silent peers.
 extension LinkTable {
-    /// How much later than it could be a silent connection is looked at, if nobody is awake before.
+    /// How long the check of a silent connection may be delayed when no other event wakes the driver.
     ///
-    /// Whoever sends messages is awake often enough, so hardly anybody is woken for this alone.
+    /// A thread that sends messages wakes up often anyway, so it is rarely woken for this check alone.
     private static let patience: Duration = .seconds(1)
 
-    /// Looks for connections that never came about and for peers that fell silent.
+    /// Closes and returns the connections whose handshake has timed out or whose peer has been silent for too long.
     ///
-    /// A peer may have nothing to say to what it was sent. Halfway to the limit it is asked for a sign of life, so
-    /// only a connection that is really broken counts as silent.
+    /// A healthy peer may have nothing to send. So it is pinged after half of the silence limit, and only a connection that is
+    /// really broken counts as silent.
     ///
     /// - Complexity: O(connections that wait for something), and idle ones cost nothing.
     package mutating func superviseLinks(at now: Instant, into effects: inout [LinkEffect]) -> [LostLink] {
@@ -36,10 +36,10 @@ extension LinkTable {
         return lost
     }
 
-    /// Asks the member at `address` for a sign of life, unless that question is open.
+    /// Pings the member at `address`, unless a probe of it is pending.
     ///
-    /// While the connection is being made, its handshake is the question. All connections to the member are asked: when a silent one
-    /// is given up, the next must not count as sound for having been idle. `start` continues an earlier silence.
+    /// While the connection is being made, its handshake serves as the probe. All connections to the member are pinged, so that an
+    /// idle one does not count as healthy when a silent one is closed. `start` is the beginning of an earlier silence to continue.
     package mutating func probe(
         _ address: NodeAddress, since start: Instant? = nil, at now: Instant, into effects: inout [LinkEffect]
     ) {
@@ -51,7 +51,7 @@ extension LinkTable {
         probeLinks(to: address, since: start ?? now, at: now)
     }
 
-    /// Asks on every connection to `address` that has no open question; the member counts as silent from `start` until it answers.
+    /// Probes every connection to `address` that has no pending probe; the member counts as silent from `start` until it answers.
     mutating func probeLinks(to address: NodeAddress, since start: Instant, at now: Instant) {
         for link in routes.links(to: address) where links.read(link.key, { $0.probedAt == nil }) == true {
             _ = links.update(link.key) { $0.probedAt = start }
@@ -60,7 +60,7 @@ extension LinkTable {
         }
     }
 
-    /// Since when the member at `address` has left a ``probe(_:at:)`` without any sign of life.
+    /// When the unanswered ``probe(_:at:)`` of the member at `address` began; `nil` if there is none.
     package func probeStart(at address: NodeAddress) -> Instant? {
         usableLink(to: address).flatMap { links.read($0.key) { $0.probedAt } ?? nil }
     }
@@ -78,13 +78,13 @@ extension LinkTable {
         _ = append(kind: HandshakeKind.ping, on: link, .signOfLife, unansweredSince: nil) { _ in }
     }
 
-    /// Begins to look after a connection that waits for something.
+    /// Starts checking a connection for timeouts, if it waits for a handshake or an answer.
     mutating func watch(_ id: LinkID) {
         guard links.read(id.key, { $0.isWatched }) == false, keepWatching(id) else { return }
         watched.append(id)
     }
 
-    /// Returns whether a connection has to be looked after, and makes sure that it is in time.
+    /// Returns whether a connection has a deadline, and schedules the next supervision in time for it.
     private mutating func keepWatching(_ id: LinkID) -> Bool {
         let configuration = configuration
         let waiting = links.update(id.key) { link -> (deadline: Instant, isEstablished: Bool)? in

@@ -7,7 +7,7 @@ package import GridWire
 ///
 /// Messages are sent to addresses. The table finds or opens a connection, introduces itself, frames the messages
 /// and gathers them, so that one call of ``flush(into:)`` writes once per connection. A message that cannot be
-/// sent is refused at once, never kept for later: what to do about it is for the layer above.
+/// sent is refused at once, never kept for later; the caller decides whether to retry.
 ///
 ///     connecting ──opened──► greeting ──welcome──► established
 ///         │                      │                      │
@@ -15,7 +15,7 @@ package import GridWire
 ///
 /// A node never stops reading from a slow peer, which could deadlock the two.
 package struct LinkTable: ~Copyable, Sendable {
-    /// Who this node says it is.
+    /// The identity that this node sends in handshakes.
     package private(set) var local: LinkIdentity
     package let lane: Lane
     package let configuration: LinkConfiguration
@@ -30,7 +30,7 @@ package struct LinkTable: ~Copyable, Sendable {
     /// The connections that wait for their handshake or for a sign of life, and some that no longer do.
     var watched: [LinkID] = []
 
-    /// From when on there is something to supervise.
+    /// The earliest time at which ``superviseLinks(at:into:)`` has work to do.
     var supervisableAt: Instant?
     /// When ``superviseLinks(at:into:)`` is due at the latest, or `nil` when there is nothing to supervise.
     package internal(set) var nextDeadline: Instant?
@@ -64,13 +64,13 @@ package struct LinkTable: ~Copyable, Sendable {
 
     /// Sends a message to the member at `address`, over whichever connection there is.
     ///
-    /// With `expectsAnswer` the connection counts as broken when nothing comes back on it for too long. Who answers
-    /// need not look after the connection: whoever asked does.
+    /// With `expectsAnswer`, the connection counts as broken if nothing arrives on it for too long. Only the requester supervises
+    /// the connection; the node that answers does not.
     ///
     /// A message that does not fit into a datagram is framed again for the stream, so `payload` may be called twice.
     ///
-    /// A `bulkWindow` makes it a bulk message. These keep their order, but others may overtake them: large ones are sent in
-    /// fragments, of which so many bytes may be unacknowledged.
+    /// A `bulkWindow` makes it a bulk message. Bulk messages keep their order, but others may overtake them: large ones are sent
+    /// in fragments, of which `bulkWindow` bytes may be unacknowledged.
     ///
     /// - Returns: the connection, or `nil` when the member cannot be reached now: connecting failed a moment ago,
     ///   or too much waits for the connection already.
@@ -95,10 +95,9 @@ package struct LinkTable: ~Copyable, Sendable {
         return links.read(usable.key) { $0.waitingByteCount < $0.limit(of: purpose, configuration) } ?? false
     }
 
-    /// Sends an answer on the connection that brought the question; returns `false` when it is gone or too much
-    /// waits for it already.
+    /// Sends an answer on the connection of its request; returns `false` if the connection is gone or has too much unsent output.
     ///
-    /// With a `deadline` it goes with the next other output of the connection, and by then at the latest.
+    /// With a `deadline`, the answer waits for other output on the connection, but not beyond that time.
     package mutating func answer(
         kind: UInt8, on link: LinkID, by deadline: Instant? = nil, _ payload: (inout WireWriter) -> Void
     ) -> Bool {
@@ -118,11 +117,10 @@ package struct LinkTable: ~Copyable, Sendable {
         answersAreDueAt = .distantFuture
     }
 
-    /// Frames a message, unless too many bytes wait already; begins to wait for a sign of life when
-    /// `unansweredSince` says so.
+    /// Frames a message, unless too many bytes are waiting; a non-`nil` `unansweredSince` starts the silence timeout.
     ///
-    /// What waits may exceed the limit by this one message. So the largest message can be sent, and small ones
-    /// cannot keep it waiting for ever.
+    /// The waiting bytes may exceed the limit by this one message. So even the largest message can be sent, and small ones
+    /// cannot starve it.
     mutating func append(
         kind: UInt8, on id: LinkID, _ purpose: Link.Purpose, unansweredSince now: Instant?,
         _ payload: (inout WireWriter) -> Void
@@ -153,12 +151,12 @@ package struct LinkTable: ~Copyable, Sendable {
         }
     }
 
-    /// The connection that takes messages to `address`: one that stands before one that is being made.
+    /// The connection for messages to `address`, preferring an established one to one that is being made.
     func usableLink(to address: NodeAddress) -> LinkID? {
         routes.link(to: address) { isEstablished($0) }
     }
 
-    /// Takes back all that waits for a connection to be made; returns `false`, having done nothing, when it stands or is gone.
+    /// Discards the messages that wait for a handshake; returns `false` and does nothing if the connection is established or gone.
     package mutating func withdrawMessages(on link: LinkID) -> Bool {
         links.update(link.key) { link in
             guard !link.phase.isEstablished else { return false }
@@ -214,19 +212,19 @@ package struct LinkTable: ~Copyable, Sendable {
         write(greeting(kind: HandshakeKind.hello), on: link, into: &effects)
     }
 
-    /// The transport has found out which nodes the peer may be; it says so before the connection counts as opened.
+    /// Records the names that the transport has authenticated for the peer; the driver calls this before `opened`.
     package mutating func peerProved(_ names: [MemberURI], on link: LinkID) {
         _ = links.update(link.key) { $0.provenNames = names }
     }
 
     /// The next `byteCount` bytes of what was to be written have left the driver, so there is room for others.
     ///
-    /// Whether anything was sent is known by what comes back; this only bounds what waits.
+    /// This only limits the unsent output; it does not show that the peer has received the bytes.
     package mutating func outputLeft(_ link: LinkID, byteCount: Int) {
         _ = links.update(link.key) { $0.unsentByteCount = max(0, $0.unsentByteCount - byteCount) }
     }
 
-    /// The connection ended; returns what was lost, or `nil` when the link was already given up.
+    /// Handles the end of a connection; returns the loss, or `nil` if the table has already removed the link.
     package mutating func closed(
         _ link: LinkID, reason: LostLink.Reason, at now: Instant
     ) -> LostLink? {
@@ -246,7 +244,7 @@ package struct LinkTable: ~Copyable, Sendable {
             silentSince: lost.unansweredSince.map { lost.probedAt == nil ? now : $0 })
     }
 
-    /// Says from now on that this node is `node`, and closes the connections on which it said something else.
+    /// Uses the identity `node` from now on; closes and returns the connections that were made under the previous one.
     package mutating func introduce(as node: NodeID, into effects: inout [LinkEffect]) -> [LinkID] {
         guard node != local.node else { return [] }
         local = local.renewed(as: node)
@@ -255,8 +253,8 @@ package struct LinkTable: ~Copyable, Sendable {
 
     /// Sends over this connection from now on, where several lead to the same peer.
     ///
-    /// To be called for the one that brought something last. Another one may have been broken for long: nobody notices it while this
-    /// node only answers over it.
+    /// Call it for the connection that last received a message. Another one may have been broken for a long time, which goes
+    /// unnoticed while this node only sends answers over it.
     package mutating func prefer(_ link: LinkID) {
         guard let address = address(of: link), let used = usableLink(to: address), used != link,
             let peer = peer(of: link), self.peer(of: used) == peer
@@ -264,8 +262,7 @@ package struct LinkTable: ~Copyable, Sendable {
         routes.prefer(link, to: address)
     }
 
-    /// Sends nothing more to `address` over connections that were made from there, as their makers say: another node may
-    /// have that address.
+    /// Stops sending to `address` over inbound connections, whose peers only claim that address; another node may really have it.
     package mutating func distrust(_ address: NodeAddress) {
         for link in routes.links(to: address) where links.read(link.key, { $0.isDialled }) == false {
             routes.remove(link, to: address)
@@ -281,7 +278,7 @@ package struct LinkTable: ~Copyable, Sendable {
 
     /// Closes the connections to `address` that lead to another process than `node`, which runs there now.
     ///
-    /// The other one has ended: whatever is sent to it is lost, and neither a reset nor its silence says anything about `node`.
+    /// The other process has exited: messages to it are lost, and its resets or silence say nothing about `node`.
     package mutating func drop(
         _ address: NodeAddress, except node: NodeID, into effects: inout [LinkEffect]
     ) -> [LinkID] {
@@ -338,7 +335,7 @@ package struct LinkTable: ~Copyable, Sendable {
         let byteCount = payload.count
         let acknowledgementCount = links.update(link.key) { link in
             if let kept = link.fragments.lendDecoder() { decoder = kept }
-            // These bytes were counted on arrival, but two queues must not widen each other's windows.
+            // These bytes were credited as other traffic on arrival; undo that, or the two bulk queues would widen each other's windows.
             link.bulk.noteOtherTraffic(byteCount: -byteCount)
             return link.fragments.noteFragment(byteCount: byteCount)
         }
@@ -394,7 +391,7 @@ package struct LinkTable: ~Copyable, Sendable {
         }
     }
 
-    /// Gives a link up, telling the driver to close it.
+    /// Removes a failed link, and tells the driver to close it.
     package mutating func lose(
         _ link: LinkID, reason: LostLink.Reason, at now: Instant, into effects: inout [LinkEffect]
     ) -> LostLink? {
@@ -407,7 +404,7 @@ package struct LinkTable: ~Copyable, Sendable {
 
     // MARK: Private
 
-    /// It expects no answer: otherwise idle peers would ping each other for ever.
+    /// Sends a pong, which expects no answer, because idle peers would otherwise ping each other for ever.
     private mutating func pong(on link: LinkID) {
         _ = append(kind: HandshakeKind.pong, on: link, .message, unansweredSince: nil) { _ in }
     }
@@ -421,7 +418,7 @@ package struct LinkTable: ~Copyable, Sendable {
     ) -> LinkID? {
         guard routes.mayAttempt(address, at: now) else { return nil }
         var link = Link(address: address, phase: .connecting, openedAt: now)
-        // Otherwise requests would wait for a member that is cut off again with every attempt.
+        // The silence carries over, or each new attempt would make requests wait again for a member that is cut off.
         link.probedAt = routes[silenceAt: address]
         link.decoder = FrameDecoder(maximumPayloadByteCount: configuration.maximumPayloadByteCount)
         let id = LinkID(links.insert(link))

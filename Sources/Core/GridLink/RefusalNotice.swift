@@ -1,13 +1,13 @@
 package import GridIdentity
 import GridWire
 
-/// What a node says when it turns a connection down: why, and what the other side needs to know to mend it.
+/// The message with which a node refuses a connection: the reason, and the details that the peer needs to fix it.
 ///
-/// It goes to a stranger, so it is short, and says no more than a welcome would. One who sent no readable hello learns
-/// nothing.
+/// The peer is unverified, so the notice is short and reveals no more than a welcome would. A peer that sent no readable
+/// hello gets no details.
 package struct RefusalNotice: Hashable, Sendable {
     package let refusal: LinkRefusal
-    /// What the refusing node speaks, unless it did not say.
+    /// The protocol version of the refusing node, if it sent one.
     package let version: ProtocolVersion?
     /// The cluster that the refusing node belongs to, when that is the reason.
     package let cluster: ClusterName?

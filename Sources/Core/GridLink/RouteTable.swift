@@ -1,25 +1,25 @@
 import GridDeterminism
 import GridIdentity
 
-/// The ways to peers, by address: the connections there are, and when another attempt may be made.
+/// The routes to peers: for each address, its connections and when another attempt to connect may be made.
 ///
-/// A way is remembered as long as it has connections, or its last attempts failed a short while ago. So memory
-/// follows the connections, whatever addresses peers say they have.
+/// A route is kept while it has connections or its last attempt failed recently. So memory grows with the connections,
+/// whatever addresses peers claim.
 struct RouteTable: Sendable {
-    /// Below this count no way is looked for that can be forgotten.
+    /// The number of routes below which no sweep for obsolete routes runs.
     private static let minimumSweepCount = 64
 
-    /// The hashes of the addresses of `routes`, in ascending order: apart, because a search looks at nothing else.
+    /// The hashes of the addresses of `routes` in ascending order, in a separate array because the binary search reads only them.
     private var hashes: [UInt64] = []
     /// In the order of `hashes`.
     private var routes: [Route] = []
-    /// At which count ways that can be forgotten are looked for.
+    /// The number of routes at which the next sweep runs.
     private var sweepCount = Self.minimumSweepCount
 
-    /// How many ways are remembered.
+    /// The number of routes.
     var count: Int { routes.count }
 
-    /// Where there are connections to, or were a short while ago.
+    /// The addresses that have connections, or had some recently.
     var addresses: [NodeAddress] { routes.map(\.address) }
 
     /// The first connection to `address` that is preferred, or else the first.
@@ -58,7 +58,7 @@ struct RouteTable: Sendable {
         routes[index].links.swapAt(0, place)
     }
 
-    /// Removes a connection that came to a good end, or to a bad one that was not the first.
+    /// Removes a connection without delaying the next attempt to connect.
     mutating func remove(_ link: LinkID, to address: NodeAddress) {
         guard let index = existingIndex(of: address) else { return }
         routes[index].links.removeAll { $0 == link }
@@ -74,18 +74,18 @@ struct RouteTable: Sendable {
         routes[index].backOff(at: now, configuration)
     }
 
-    /// Since when `address` has been silent on connections that have failed; it is forgotten when a connection stands.
+    /// Since when `address` has been silent on connections that have failed; it is cleared when a connection is established.
     subscript(silenceAt address: NodeAddress) -> Instant? {
         get { existingIndex(of: address).flatMap { routes[$0].silentSince } }
         set { if let index = existingIndex(of: address) { routes[index].silentSince = newValue } }
     }
 
-    /// Forgets a way, and returns the connections that it had.
+    /// Removes the route to `address`, and returns its connections.
     mutating func removeAll(to address: NodeAddress) -> [LinkID] {
         existingIndex(of: address).map { remove(at: $0).links } ?? []
     }
 
-    /// A connection to `address` stands: the next failure counts as the first.
+    /// Resets the backoff and the silence of `address`, because a connection to it has been established.
     mutating func succeeded(_ address: NodeAddress) {
         if let index = existingIndex(of: address) {
             (routes[index].retryDelay, routes[index].silentSince) = (nil, nil)
@@ -99,7 +99,7 @@ struct RouteTable: Sendable {
         return routes.remove(at: index)
     }
 
-    /// Forgets the ways of which nothing is left to know.
+    /// Removes the routes that have no connections and whose backoff is obsolete.
     ///
     /// The next sweep waits for twice the count, so its cost is spread over the additions.
     private mutating func sweep(at now: Instant) {
@@ -113,7 +113,7 @@ struct RouteTable: Sendable {
         return isKnown ? index : nil
     }
 
-    /// Where the way to `address` is, or belongs.
+    /// The index of the route to `address`, or the index at which to insert it.
     private func position(of address: NodeAddress) -> (index: Int, isKnown: Bool) {
         let hash = address.stableHash
         var low = 0
@@ -130,7 +130,7 @@ struct RouteTable: Sendable {
     }
 }
 
-/// What is known of the way to one address.
+/// The connections to one address, and the backoff for connecting to it.
 private struct Route: Sendable {
     let address: NodeAddress
     var links: [LinkID] = []
@@ -139,9 +139,9 @@ private struct Route: Sendable {
     var retryDelay: Duration?
     var nextAttempt = Instant.zero
 
-    /// From when on it makes no difference to forget the way, if it has no connections.
+    /// The time from which the route may be removed if it has no connections.
     ///
-    /// Who waited that long tries seldom enough not to need the longer delay.
+    /// A caller that has waited this long retries so rarely that it does not need the longer delay.
     var forgettableAt: Instant { nextAttempt + (retryDelay ?? .zero) }
 
     mutating func backOff(at now: Instant, _ configuration: LinkConfiguration) {

@@ -2,8 +2,8 @@ import GridWire
 
 /// What all members of a cluster must agree on, because no other member can make up for a difference.
 ///
-/// Members that differ in the first two place keys on other owners, for ever: what one wrote, another misses. A member
-/// with a lower limit refuses values that it should hold for the others.
+/// Members that differ in the replica count or the virtual node count choose different owners, so one permanently misses the
+/// other's writes. A member with a lower value size limit refuses values that it should hold for the others.
 package struct SharedSettings: Hashable, Sendable {
     /// How many members own each key.
     package let replicaCount: UInt8
