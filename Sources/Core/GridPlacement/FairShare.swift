@@ -3,7 +3,7 @@
 /// It is water-filling: all parts rise together with their weights, and a part that has reached its greatest size
 /// leaves the rest to the others. Only integers are used, so every platform divides alike.
 enum FairShare {
-    /// One party to the division.
+    /// The weight and the size limits of one part.
     struct Claim {
         /// How fast the part rises, relative to the others': at least 1.
         let weight: Int

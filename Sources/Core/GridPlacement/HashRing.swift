@@ -1,14 +1,14 @@
 private import GridDeterminism
 package import GridIdentity
 
-/// One of the points at which a member stands on the ring.
+/// One of a member's points on the ring.
 package struct VirtualNode: Hashable, Sendable {
-    /// Where it stands: a slot in the upper 14 bits, and in the lower 50 the order within that slot.
+    /// The position on the ring: a slot in the upper 14 bits, and the order within that slot in the lower 50.
     package let token: UInt64
     /// The index of its member among the ring's members.
     package let memberIndex: UInt16
 
-    /// The slot in which it stands.
+    /// The slot that contains the token.
     package var slot: KeySlot { KeySlot(index: UInt16(token >> HashRing.slotShift)) }
 }
 
@@ -64,7 +64,7 @@ package struct HashRing: Sendable {
         self.virtualNodes = Self.sorted(virtualNodes)
     }
 
-    /// Deals the virtual nodes out to their slots, and then puts the few in each slot in order.
+    /// Sorts the virtual nodes: a counting sort by slot, then an insertion sort of the few within each slot.
     private static func sorted(_ virtualNodes: [VirtualNode]) -> [VirtualNode] {
         guard var sorted = virtualNodes.first.map({ [VirtualNode](repeating: $0, count: virtualNodes.count) })
         else { return [] }

@@ -1,17 +1,17 @@
 private import GridIdentity
 
-/// Decides who owns which slot: the one place where the ring, the load bounds and the zones meet.
+/// Assigns the owners of every slot from the ring, the load bounds and the zones.
 ///
-/// Each slot walks clockwise from its beginning. Its first owner, the primary, is the first member that is still
-/// primary of fewer slots than its bound. Every further owner is the next member that the zones allow and that
-/// owns fewer slots, in whatever place, than its bound. A member that was passed over as primary is therefore
-/// the likely second owner, and most of what the bound moves is the order of a list and not its members.
+/// For each slot, the search walks clockwise from the slot's position. The primary is the first member that is primary of
+/// fewer slots than its bound. Every further owner is the next member that the zones allow and that owns fewer slots in total
+/// than its bound. A member that was skipped as primary is therefore likely to be the second owner, so the bound mostly
+/// changes the order of a slot's owners and not who they are.
 ///
-/// All primaries are placed before all second owners, and so on; within a place slots go in their order.
+/// A *place* is a position in a slot's owner list. All primaries are assigned first, in slot order, then all second owners, and so on.
 ///
 /// Source: Mirrokni, Thorup, Zadimoghaddam, "Consistent Hashing with Bounded Loads" (SODA 2018).
 struct OwnerAssignment {
-    /// How many times the number of members a slot steps along the ring in search of one below its bound.
+    /// How many steps along the ring, per member of the cluster, the search for an owner below its bound may take.
     ///
     /// Where zones leave no such member, the nearest member above its bound is taken instead.
     private static let patiencePerMember = 16

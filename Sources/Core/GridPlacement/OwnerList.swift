@@ -8,7 +8,7 @@ package struct OwnerList: Hashable, Sendable {
     @inlinable
     package static var capacity: Int { 8 }
 
-    /// Stands in the lanes behind the last owner; no member has this index.
+    /// The filler of the unused SIMD lanes after the last owner; no member has this index.
     @inlinable
     static var vacant: UInt16 { .max }
 
@@ -21,9 +21,9 @@ package struct OwnerList: Hashable, Sendable {
     @inlinable
     package init() {}
 
-    /// The owners that stand in `indexes` from `start` on; they are known to differ.
+    /// Copies `count` owners from `indexes`, beginning at `start`; they must be distinct.
     ///
-    /// This is how a table answers: appending one by one would look for duplicates that cannot be there.
+    /// A table lookup uses this instead of appending one by one, which would check for duplicates needlessly.
     @inlinable
     init(of indexes: [UInt16], from start: Int, count: Int) {
         precondition(count <= Self.capacity, "a slot has at most \(Self.capacity) owners")
@@ -56,7 +56,7 @@ extension OwnerList: RandomAccessCollection {
     package var startIndex: Int { 0 }
     @inlinable
     package var endIndex: Int { Int(storedCount) }
-    // What follows could be left to the library, but costs much then in a build without the optimiser.
+    // The standard library's default implementations of the following are slow in unoptimised builds.
     @inlinable
     package var count: Int { Int(storedCount) }
     @inlinable

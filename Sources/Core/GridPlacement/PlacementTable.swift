@@ -31,7 +31,7 @@ package final class PlacementTable: Sendable {
 
     /// Places `members`.
     ///
-    /// Of several lives of one name only that with the greatest epoch counts.
+    /// Of several members with one name, only the one with the greatest epoch counts.
     ///
     /// - Precondition: there are at most 65,535 members.
     /// - Complexity: O(v log v) in the number of virtual nodes, and O(slots · replicas).
@@ -85,14 +85,14 @@ package final class PlacementTable: Sendable {
         return hash.value
     }
 
-    /// The slots that the member owns in any place.
+    /// The slots that the member owns, as primary or otherwise.
     ///
     /// - Complexity: O(slots).
     package func slots(ownedBy memberIndex: UInt16) -> SlotSet {
         var slots = SlotSet()
         let wanted = SIMD16(repeating: memberIndex)
-        // The buffer is valid during the call. Most places belong to others, so sixteen at a time are looked at; the
-        // number of slots is a multiple of sixteen.
+        // Safe because the pointer does not escape and the number of slots is a multiple of sixteen, so every load is in bounds.
+        // Most entries name other members, so sixteen are compared at a time.
         unsafe owners.withUnsafeBytes { places in
             for offset in stride(from: 0, to: places.count, by: 32) {
                 let lanes = unsafe places.loadUnaligned(fromByteOffset: offset, as: SIMD16<UInt16>.self)
@@ -105,7 +105,7 @@ package final class PlacementTable: Sendable {
         return slots
     }
 
-    /// The position of a member in ``members``; `nil` when this life of it is not in the table.
+    /// The position of a member in ``members``; `nil` unless the table has its name with the same epoch.
     ///
     /// - Complexity: O(log n).
     package func index(of id: NodeID) -> UInt16? {
@@ -119,7 +119,7 @@ package final class PlacementTable: Sendable {
         return UInt16(lower)
     }
 
-    /// For each member its position in another table, if the same life of it is there.
+    /// For each member, its position in another table, if that has its name with the same epoch.
     ///
     /// - Complexity: O(n + m).
     package func indexes(in other: PlacementTable) -> [UInt16?] {

@@ -7,11 +7,11 @@ package struct RingMember: Hashable, Sendable {
     /// It bounds the number of virtual nodes that one member can ask for.
     package static let maximumWeight: UInt16 = 100
 
-    /// Who the member is.
+    /// The member's name and epoch.
     package let id: NodeID
     /// How large the member's share is, relative to the others': 0 owns nothing, 100 is the most.
     package let weight: UInt16
-    /// The name of what fails together, such as a rack or a data centre.
+    /// The member's failure domain, such as a rack or a data centre.
     ///
     /// Members without one share the zone "".
     package let zone: String

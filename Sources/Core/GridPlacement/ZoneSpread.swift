@@ -9,7 +9,7 @@ struct ZoneSpread {
     private let zoneOfMember: [Int]
     /// For each zone its members that may own slots.
     private let membersOfZone: [[Int]]
-    /// For each place in a preference list, how many owners its zone has in the places before.
+    /// For each place in a preference list, how many earlier owners must be in the same zone as the owner in that place.
     private let ownersBefore: [Int]
 
     /// Plans the spread of `listCount` owners per slot.
@@ -42,7 +42,7 @@ struct ZoneSpread {
         self.ownersBefore = ownersBefore
     }
 
-    /// Whether `member` may be in a place of the list that begins at `start`, after the owners in the places before.
+    /// Whether the zone rule allows `member` at position `place` of the owner list that begins at `start` in `owners`.
     func allows(_ member: UInt16, in place: Int, of owners: [UInt16], from start: Int) -> Bool {
         let zone = zoneOfMember[Int(member)]
         var ownersInZone = 0
