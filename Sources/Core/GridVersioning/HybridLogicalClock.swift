@@ -1,7 +1,7 @@
 package import GridDeterminism
 private import Synchronization
 
-/// Gives stamps that respect both causality and, within a bound, real time.
+/// Issues timestamps (stamps) that respect both causality and, within a bound, real time.
 ///
 /// The clock is one atomic word, so any thread may stamp without a lock. A stamp is later than every stamp given
 /// or observed before on this node. When the wall clock stands still or steps back, the counter goes on; when the
@@ -29,9 +29,9 @@ package final class HybridLogicalClock: Sendable {
         HybridTimestamp(packed: latestPacked.load(ordering: .acquiring))
     }
 
-    /// Has readings of the wall clock after `wall` taken for `wall` from now on: what is further ahead is not believed yet.
+    /// Caps the wall clock readings that ``stamp(at:)`` uses at `wall`, because later readings are not trusted yet.
     ///
-    /// Stamps still follow those of other nodes beyond it.
+    /// Stamps can still exceed the cap to follow those observed from other nodes.
     package func limit(to wall: WallTime) {
         limitPacked.store(HybridTimestamp(wall: wall, counter: 0).packed, ordering: .relaxed)
     }
@@ -56,7 +56,7 @@ package final class HybridLogicalClock: Sendable {
     /// - Throws: ``ClockError/tooFarAhead(stamp:wall:maximumOffset:)`` when the stamp is more than
     ///   ``maximumOffset`` ahead of `wall`. The clock is unchanged then.
     package func observe(_ stamp: HybridTimestamp, at wall: WallTime) throws(ClockError) {
-        // Few stamps are ahead at all, and the sum takes a division.
+        // The first comparison avoids the addition, which needs a division, for the many stamps that are not ahead at all.
         guard stamp.wall <= wall || stamp.wall <= wall + maximumOffset else {
             throw .tooFarAhead(stamp: stamp, wall: wall, maximumOffset: maximumOffset)
         }
@@ -69,7 +69,7 @@ package final class HybridLogicalClock: Sendable {
     package func lead(over wall: WallTime) -> Duration { latest.wall.elapsed(since: wall) }
 }
 
-/// Why a stamp was not believed.
+/// Why another node's stamp was rejected.
 package enum ClockError: Error, Hashable, Sendable {
     /// The stamp is further ahead of the local wall clock than the bound. The clock is unchanged; one of the two
     /// nodes' wall clocks is wrong.

@@ -11,6 +11,6 @@ package enum MergeOutcome: Hashable, Sendable {
     case superseded
     /// Two collections had diverged; the replica now holds their join, under a version that no other replica may have.
     case joined
-    /// The changes that came do not follow the version that the replica holds; it needs the whole collection.
+    /// The incoming delta does not build on the version that the replica holds, so the replica needs the whole collection.
     case lacksBase
 }

@@ -24,25 +24,25 @@ package struct Version: Hashable, Sendable {
 
     /// The greatest version with an earlier stamp.
     ///
-    /// A tombstone of it removes every older value of a key, and yields to the write itself.
+    /// A tombstone with that version removes every older value of a key, but loses to the write that has this version.
     package var predecessor: Version {
         Version(
             timestamp: HybridTimestamp(packed: max(timestamp.packed, 1) - 1),
             origin: OriginTag(rawValue: .max))
     }
 
-    /// What no version is below.
+    /// The lowest possible version.
     package static var least: Version { Version(timestamp: .zero, origin: OriginTag(rawValue: 0)) }
 
     /// The greatest version with the same stamp.
     ///
-    /// A tombstone of it, as one of a ``predecessor``, ``standsForLoss``.
+    /// A tombstone with that version, like one with a ``predecessor``, satisfies ``standsForLoss``.
     package var lost: Version { Version(timestamp: timestamp, origin: OriginTag(rawValue: .max)) }
 
-    /// Whether a tombstone of this version tells only that a copy has expired or was lost: nobody has deleted the key.
+    /// Whether a tombstone with this version only records that a copy expired or was lost, and not that the key was deleted.
     package var standsForLoss: Bool { origin.rawValue == .max }
 
-    /// This version, or the next of its origin that is above `other`.
+    /// This version if it is greater than `other`; otherwise one with the same origin and the stamp after that of `other`.
     package func following(_ other: Version?) -> Version {
         guard let other, other >= self else { return self }
         return Version(timestamp: HybridTimestamp(packed: other.timestamp.packed &+ 1), origin: origin)
