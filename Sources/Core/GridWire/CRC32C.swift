@@ -7,13 +7,13 @@ private import CGridChecksum
 /// Source: RFC 3720, appendix B.4; Kounavis and Berry, "A Systematic Approach to Building High Performance
 /// Software-based CRC Generators" (2005).
 package struct CRC32C: Sendable {
-    /// Whether the processor can do it by itself.
+    /// Whether the processor has CRC-32C instructions.
     package static let isAccelerated = grid_crc32c_is_accelerated()
 
     private var remainder: UInt32 = .max
     private let usesTables: Bool
 
-    /// `usesTables`: whether to do without the processor's instructions; a checksum is the same either way.
+    /// Starts a checksum; `usesTables` avoids the processor's CRC instructions, which gives the same result.
     package init(usesTables: Bool = !isAccelerated) {
         self.usesTables = usesTables || !Self.isAccelerated
     }
@@ -26,7 +26,7 @@ package struct CRC32C: Sendable {
     /// - Complexity: O(n).
     package mutating func combine(_ bytes: Span<UInt8>) {
         guard usesTables else {
-            // The buffer is valid during the call, and the processor has the instructions.
+            // Safe because `grid_crc32c` does not keep the pointer, and `usesTables` is false only if the processor has the instructions.
             remainder = unsafe bytes.withUnsafeBytes {
                 unsafe grid_crc32c(remainder, $0.baseAddress, $0.count)
             }
@@ -38,7 +38,7 @@ package struct CRC32C: Sendable {
     /// Combines the first `byteCount` bytes of `word`, eight at most, most significant first.
     mutating func combine(_ word: UInt64, byteCount: Int = 8) {
         unsafe withUnsafeBytes(of: word.bigEndian) { bytes in
-            // The buffer is valid during the call.
+            // Safe because the span does not outlive this closure.
             combine(
                 unsafe Span(_unsafeElements: bytes.assumingMemoryBound(to: UInt8.self)).extracting(
                     first: byteCount))
@@ -47,8 +47,8 @@ package struct CRC32C: Sendable {
 
     private mutating func combineByTables(_ bytes: Span<UInt8>) {
         var current = remainder
-        // Both buffers are valid during the call. A load ends before `count`, and a table index has eleven bits at
-        // most, for 2,048 words.
+        // Safe because neither pointer escapes, every load ends within `bytes`, and a table index has at most eleven bits, for
+        // 2,048 words.
         unsafe Self.tables.withUnsafeBufferPointer { tables in
             unsafe bytes.withUnsafeBytes { bytes in
                 var offset = 0
@@ -68,7 +68,7 @@ package struct CRC32C: Sendable {
         remainder = current
     }
 
-    /// What eight bytes leave, the first of them in the lowest bits.
+    /// The remainder after the eight bytes of `word`, whose first byte is in the lowest bits.
     @inline(__always)
     private static func combine(_ word: UInt64, _ tables: UnsafeBufferPointer<UInt32>) -> UInt32 {
         // See the caller for why the indexes are in range.

@@ -1,7 +1,7 @@
-/// The one frame that a datagram is.
+/// The single frame that a datagram contains.
 ///
-/// A datagram arrives as a whole or not at all, so there is nothing to wait for: whatever is not exactly one whole
-/// frame is damaged, and only this datagram is.
+/// A datagram arrives whole or not at all, so one that is not exactly one frame is damaged. Unlike on a stream, the damage
+/// does not affect later frames.
 package struct DatagramFrame: ~Escapable {
     package let kind: UInt8
     package let payload: Span<UInt8>

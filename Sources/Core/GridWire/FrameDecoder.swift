@@ -2,8 +2,8 @@ private import GridCollections
 
 /// Finds the frames in a byte stream that arrives in arbitrary pieces.
 ///
-/// Memory follows the bytes that actually arrived, never a length that a header merely claims. Every byte is
-/// moved a bounded number of times, however the stream is cut and however slowly frames are taken.
+/// Memory follows the bytes that arrived; the length in a header is reserved only once the buffer needs more than 256 KiB.
+/// Every byte is moved a bounded number of times, however the stream is cut and however slowly frames are taken.
 package struct FrameDecoder: Sendable {
     /// How large an emptied buffer may be to be kept for the next frames.
     private static let retainedByteCount = 256 * 1_024

@@ -7,7 +7,7 @@
 ///
 /// `length` counts the payload. `format` is ``currentFormat``; a reader refuses others, because it cannot know
 /// where such a frame ends. `kind` is for the layer above. `check` is the lower half of the CRC32C of the six
-/// bytes before it: a damaged length is found at once, not after a wait for bytes that nobody sends. The
+/// bytes before it, so a damaged length is detected at once instead of after waiting for bytes that never come. The
 /// checksum covers the first eight bytes and the payload, so a flipped bit anywhere in a frame is found.
 package struct FrameHeader: Hashable, Sendable {
     /// How many bytes a header takes.

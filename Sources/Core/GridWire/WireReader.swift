@@ -3,7 +3,7 @@
 /// Integers are big-endian. Every read either advances past exactly its field or throws and leaves the reader
 /// unchanged.
 ///
-/// Single bytes are inlinable, for the forwarded requests of `gridbench sessions`.
+/// Reading a single byte is inlinable, which speeds up the forwarded requests in `gridbench sessions`.
 @usableFromInline
 package struct WireReader: ~Escapable {
     @usableFromInline let bytes: Span<UInt8>
@@ -18,7 +18,7 @@ package struct WireReader: ~Escapable {
     @inlinable
     package var remainingByteCount: Int { bytes.count - offset }
 
-    /// Those bytes.
+    /// The bytes that have not been read.
     package var rest: Span<UInt8> {
         @_lifetime(copy self) get { bytes.extracting(droppingFirst: offset) }
     }
@@ -109,7 +109,7 @@ package struct WireReader: ~Escapable {
     package mutating func readText(_ field: FieldName, maximumByteCount: Int) throws(WireError) -> String {
         let start = offset
         let utf8 = try readCountedBytes(field, maximum: maximumByteCount)
-        // The buffer is valid during the call, and the text is a copy of it.
+        // Safe because the string copies the bytes and does not keep the pointer.
         let text = unsafe utf8.withUnsafeBufferPointer { unsafe String(validating: $0, as: UTF8.self) }
         guard let text else {
             offset = start
@@ -130,12 +130,12 @@ package struct WireReader: ~Escapable {
         }
     }
 
-    /// Reads as many bytes as the integer has, as they lie there.
+    /// Reads an integer without converting its byte order.
     @_lifetime(self: copy self)
     private mutating func readWord<Word: FixedWidthInteger & BitwiseCopyable>() throws(WireError) -> Word {
         try require(MemoryLayout<Word>.size)
         defer { offset += MemoryLayout<Word>.size }
-        // That many bytes are left at `offset`.
+        // Safe because `require` has checked that enough bytes are left at `offset`.
         return unsafe bytes.bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: Word.self)
     }
 }

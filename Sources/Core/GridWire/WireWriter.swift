@@ -9,12 +9,12 @@ package struct WireWriter: Sendable {
     /// How many bytes have been written.
     package var count: Int { buffer.count }
 
-    /// Everything written so far, where it lies.
+    /// The bytes written so far, without copying.
     package var span: Span<UInt8> {
         @_lifetime(borrow self) borrowing get { buffer.span }
     }
 
-    /// A copy of that.
+    /// A copy of the bytes written so far.
     package var bytes: [UInt8] { [UInt8](copying: span) }
 
     /// Forgets what was written and keeps the memory.
@@ -22,7 +22,7 @@ package struct WireWriter: Sendable {
 
     /// Makes room for a small message at once, where growing byte by byte would allocate three times.
     mutating func reserveFirstFrame() {
-        // Nothing is written.
+        // Safe because the closure writes nothing and appends no bytes.
         if count == 0 { unsafe buffer.append(upTo: 176) { _ in 0 } }
     }
 
@@ -75,7 +75,7 @@ package struct WireWriter: Sendable {
 
     /// Leaves room for what is known only at the end: lengths and checksums.
     mutating func writeRoom(ofByteCount byteCount: Int) {
-        // Whoever asks overwrites all of it.
+        // Safe because the closure does not use the pointer, and the caller overwrites all of these bytes later.
         unsafe buffer.append(upTo: byteCount) { _ in byteCount }
     }
 
@@ -88,18 +88,18 @@ package struct WireWriter: Sendable {
         precondition(
             offset >= 0 && offset + MemoryLayout<Word>.size <= count,
             "offset \(offset) exceeds \(count) bytes")
-        // The bytes are there.
+        // Safe because the precondition has checked the range.
         unsafe buffer.withUnsafeMutableBytes {
             unsafe $0.storeBytes(of: value.bigEndian, toByteOffset: offset, as: Word.self)
         }
     }
 
-    /// Moves the last bytes, from `offset` on, before those at `start`: for a head that is known only at the end.
+    /// Moves the bytes from `offset` to the end in front of those at `start`, for a header that is known only after its body.
     package mutating func move(from offset: Int, before start: Int) {
         precondition(
             0 <= start && start <= offset && offset <= count, "\(start) and \(offset) of \(count) bytes")
         let byteCount = count - offset
-        // All three ranges lie within the bytes or the temporary room, and `copyMemory` allows an overlap.
+        // Safe because all three ranges lie within the buffer or the temporary allocation, and `copyMemory` allows an overlap.
         unsafe buffer.withUnsafeMutableBytes { bytes in
             unsafe withUnsafeTemporaryAllocation(byteCount: byteCount, alignment: 1) { head in
                 unsafe head.copyMemory(from: .init(rebasing: bytes[offset...]))
@@ -119,14 +119,14 @@ package struct WireWriter: Sendable {
     /// Takes the bytes and leaves the writer empty.
     package mutating func takeBytes() -> [UInt8] { buffer.takeBytes() }
 
-    /// The same for bytes that are soon dropped, and whose memory then serves again.
+    /// Takes the bytes like ``takeBytes()``, but reuses their memory if it is small and the caller releases them before the next write.
     package mutating func lendBytes() -> [UInt8] { buffer.lendBytes() }
 
     /// Writes the `byteCount` most significant bytes.
     private mutating func writeBigEndian<Word: FixedWidthInteger & BitwiseCopyable>(
         _ value: Word, byteCount: Int = MemoryLayout<Word>.size
     ) {
-        // There is room for the integer.
+        // Safe because `append` provides room for the whole integer.
         unsafe buffer.append(upTo: MemoryLayout<Word>.size) { room in
             unsafe room.storeBytes(of: value.bigEndian, as: Word.self)
             return byteCount
