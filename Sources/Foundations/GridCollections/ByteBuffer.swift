@@ -1,12 +1,12 @@
-/// Bytes that are gathered to be sent, with room behind them.
+/// An output buffer for bytes to be sent, with spare room after them.
 ///
-/// An array that is appended to and emptied takes several calls into the runtime each time. This one keeps its length, and the room
-/// is written over. Inlinable for `gridbench sessions`.
+/// Appending to an array and emptying it costs several runtime calls each time. So the underlying array keeps its length, and
+/// appends overwrite its spare room. Inlinable for `gridbench sessions`.
 @usableFromInline
 package struct ByteBuffer: Sendable {
-    /// More room than that served a burst, and ``removeFirst(_:)`` gives it back.
+    /// Storage above this size is left over from a burst, and ``removeFirst(_:)`` frees it when the buffer becomes empty.
     @inlinable static var maximumKeptByteCount: Int { 64 << 10 }
-    /// No more room is made ahead, so that memory is touched only when it will soon be needed.
+    /// The most spare room that is initialised in advance, so that memory is touched only shortly before it is needed.
     private static var maximumRoomByteCount: Int { 4_096 }
 
     @usableFromInline var storage: [UInt8] = []
@@ -21,12 +21,12 @@ package struct ByteBuffer: Sendable {
         @_lifetime(borrow self) borrowing get { storage.span.extracting(first: count) }
     }
 
-    /// Lends `body` room for so many bytes, and keeps as many as it says that it has written.
+    /// Calls `body` with a pointer to `byteCount` spare bytes, and appends as many of them as `body` returns.
     @inlinable @inline(__always)
     @unsafe package mutating func append(upTo byteCount: Int, _ body: (UnsafeMutableRawPointer) -> Int) {
         if storage.count &- count <= byteCount { grow(by: byteCount) }
         let offset = count
-        // There is room, so the array is not empty.
+        // Safe because the storage has spare room at `offset`, so its base address is not `nil`.
         count &+= unsafe storage.withUnsafeMutableBytes {
             unsafe body($0.baseAddress.unsafelyUnwrapped + offset)
         }
@@ -42,7 +42,7 @@ package struct ByteBuffer: Sendable {
     @inlinable
     package mutating func append(contentsOf bytes: some Collection<UInt8>) {
         let byteCount = bytes.count
-        // As many are copied as there is room for.
+        // Safe because exactly `byteCount` bytes are copied, for which `append` has made room.
         unsafe append(upTo: byteCount) { room in
             unsafe UnsafeMutableRawBufferPointer(start: room, count: byteCount).copyBytes(from: bytes)
             return byteCount
@@ -51,12 +51,12 @@ package struct ByteBuffer: Sendable {
 
     package mutating func append(copying bytes: Span<UInt8>) {
         guard bytes.count <= max(Self.maximumRoomByteCount, storage.count &- count) else {
-            // Room would be filled twice.
+            // Large input is appended directly, because making room first would write the memory twice.
             storage.removeLast(storage.count - count)
             storage.append(copying: bytes)
             return count = storage.count
         }
-        // The bytes stay where they are during the call, and there is room for them.
+        // Safe because neither pointer escapes, and `append` has made room for the bytes.
         unsafe append(upTo: bytes.count) { room in
             unsafe bytes.withUnsafeBytes { source in
                 if let start = source.baseAddress {
@@ -77,13 +77,13 @@ package struct ByteBuffer: Sendable {
         append(UInt8(truncatingIfNeeded: rest))
     }
 
-    /// Appends the count of `bytes` as such a number, and then them.
+    /// Appends the count of `bytes` in LEB128, followed by the bytes.
     package mutating func append(counted bytes: Span<UInt8>) {
         guard bytes.count < 0x80 else {
             append(variableInteger: UInt64(bytes.count))
             return append(copying: bytes)
         }
-        // The bytes stay where they are during the call, and there is room for them behind their count.
+        // Safe because neither pointer escapes, and `append` has made room for the count and the bytes.
         unsafe append(upTo: bytes.count &+ 1) { room in
             unsafe room.storeBytes(of: UInt8(truncatingIfNeeded: bytes.count), as: UInt8.self)
             return unsafe bytes.withUnsafeBytes { source in
@@ -95,7 +95,7 @@ package struct ByteBuffer: Sendable {
         }
     }
 
-    /// Lends `body` the bytes to change them.
+    /// Calls `body` with a mutable pointer to the buffer's bytes.
     @inlinable
     @unsafe package mutating func withUnsafeMutableBytes(_ body: (UnsafeMutableRawBufferPointer) -> Void) {
         let count = count
@@ -118,20 +118,20 @@ package struct ByteBuffer: Sendable {
     /// How many bytes it has memory for.
     package var capacity: Int { storage.capacity }
 
-    /// Gives back its room, if it has memory for more than `byteCount` bytes and for more than twice what it holds.
+    /// Frees the spare room if the capacity exceeds both `byteCount` and twice the number of bytes held.
     package mutating func releaseMemory(above byteCount: Int) {
         guard storage.capacity > max(byteCount, 2 * count) else { return }
         let bytes = storage
         storage = [UInt8](copying: bytes.span.extracting(first: count))
     }
 
-    /// Takes the bytes with their memory.
+    /// Returns the bytes without copying, and leaves the buffer empty and without storage.
     package mutating func takeBytes() -> [UInt8] {
         storage.removeLast(storage.count - exchange(&count, with: 0))
         return exchange(&storage, with: [])
     }
 
-    /// The same, but the memory of a few bytes stays here, too: it is written over if the caller has let go of it by then.
+    /// Like ``takeBytes()``, but keeps small storage, which is reused if the caller releases the bytes before the next append.
     package mutating func lendBytes() -> [UInt8] {
         let bytes = takeBytes()
         if bytes.capacity <= Self.maximumKeptByteCount / 2 { storage = bytes }
@@ -150,7 +150,7 @@ package struct ByteBuffer: Sendable {
         let addedCount =
             min(storage.capacity, total + min(total + 256, Self.maximumRoomByteCount)) - storage.count
         storage.append(addingCapacity: addedCount) { output in
-            // So many bytes are free.
+            // Safe because `output` has capacity for `addedCount` more bytes.
             unsafe output.withUnsafeMutableBufferPointer { buffer, initializedCount in
                 let room = unsafe UnsafeMutableRawPointer(
                     buffer.baseAddress.unsafelyUnwrapped + initializedCount)

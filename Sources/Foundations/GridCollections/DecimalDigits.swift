@@ -1,6 +1,6 @@
 /// The decimal spelling of an integer, without an allocation.
 package struct DecimalDigits: Sendable {
-    /// Minus signs, overwritten from behind; `init(repeating:)` would be a loop.
+    /// Prefilled with minus signs, which the digits overwrite from the end; `init(repeating:)` would compile to a loop.
     private var bytes: InlineArray<20, UInt8> = [
         45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45,
     ]
@@ -9,7 +9,7 @@ package struct DecimalDigits: Sendable {
     package init(_ number: Int64) {
         var (rest, first) = (number.magnitude, bytes.count)
         var digits = bytes.mutableSpan
-        // A magnitude has at most nineteen digits, which leaves room for the sign.
+        // Safe because a magnitude has at most nineteen digits, so the indexes are in bounds and leave room for the sign.
         while rest >= 100 {
             let pair = UInt32(truncatingIfNeeded: rest % 100)
             let tens = (pair &* 103) >> 10

@@ -6,10 +6,10 @@ package struct DecimalNumber: Hashable, Sendable {
     private static let unitsOfOne: Int128 = 100_000_000_000_000_000
     /// The greatest magnitude; two of them together fit into 128 bits.
     private static let maximumUnits = unitsOfOne * unitsOfOne * 1_000
-    /// A longer text is no number that anybody writes.
+    /// The longest text that is parsed as a number.
     package static let maximumTextByteCount = 256
 
-    // In halves, because an `Int128` would align every request that can hold a number to 16 bytes.
+    // Stored in two halves, because an `Int128` would align every request that can hold a number to 16 bytes.
     private let low: UInt64
     private let high: Int64
 
@@ -20,7 +20,7 @@ package struct DecimalNumber: Hashable, Sendable {
         (low, high) = (UInt64(truncatingIfNeeded: units), Int64(units >> 64))
     }
 
-    /// Reads a spelling such as `10`, `-0.5`, `.5` or `5.0e3`; digits behind the last one that is kept are rounded.
+    /// Parses text such as `10`, `-0.5`, `.5` or `5.0e3`, rounding it to 17 decimal places.
     package init?(_ text: Span<UInt8>) {
         guard (1...Self.maximumTextByteCount).contains(text.count) else { return nil }
         let isNegative = text[0] == UInt8(ascii: "-")

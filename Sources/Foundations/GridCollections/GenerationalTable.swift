@@ -1,7 +1,7 @@
 /// A table of values whose keys stay unique although their places are reused.
 ///
-/// A key is the place of the value and the place's generation. Removing a value advances the generation, so an
-/// answer that arrives after its request was given up finds nothing instead of somebody else's value.
+/// A key is the value's place (its array index) and that place's generation. Removing a value advances the generation, so a
+/// reply that arrives after its request was abandoned finds nothing instead of another request's value.
 ///
 /// All operations are O(1); memory follows the largest number of values held at once.
 ///
@@ -42,7 +42,7 @@ package struct GenerationalTable<Value: Sendable>: Sendable {
         init() {}
     }
 
-    /// Apart from the values, so that looking whether a value is there does not touch it.
+    /// Kept separate from the values, so that checking a key does not load its value.
     @usableFromInline
     var places: [Place] = []
     /// The value of every place; `nil` where none is taken.
@@ -101,7 +101,7 @@ package struct GenerationalTable<Value: Sendable>: Sendable {
     /// Looks at the value of `key` without copying it; returns `nil` when it is not in the table.
     @inlinable
     package func read<Result>(_ key: Key, _ look: (borrowing Value) -> Result) -> Result? {
-        // Bound like this the value is borrowed; with an exclamation mark it would be copied.
+        // Optional binding borrows the value; force unwrapping would copy it.
         guard contains(key), let value = values[key.place] else { return nil }
         return look(value)
     }
@@ -110,7 +110,7 @@ package struct GenerationalTable<Value: Sendable>: Sendable {
     @inlinable
     package mutating func update<Result>(_ key: Key, _ change: (inout Value) -> Result) -> Result? {
         guard contains(key) else { return nil }
-        // It holds a value, and changing one inside an optional without moving it takes the exclamation mark.
+        // `contains` guarantees a value, and only force unwrapping mutates it in place inside the optional.
         // swift-format-ignore: NeverForceUnwrap
         return change(&values[key.place]!)
     }

@@ -21,7 +21,7 @@ package struct GlobPattern: Hashable, Sendable {
     package func matches(_ text: Span<UInt8>) -> Bool {
         var patternIndex = 0
         var textIndex = 0
-        // Where to go on when the rest does not match: behind the last star, which then takes one byte more.
+        // The backtracking point after a mismatch: just after the last `*`, which then consumes one more byte.
         var retry: (pattern: Int, text: Int)?
         while textIndex < text.count || patternIndex < bytes.count {
             if patternIndex < bytes.count, bytes[patternIndex] == UInt8(ascii: "*") {

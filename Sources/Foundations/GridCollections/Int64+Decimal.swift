@@ -1,5 +1,5 @@
 extension Int64 {
-    /// Reads the one decimal spelling of a number that printing it gives: no plus sign, no leading zeros, no spaces.
+    /// Parses a number in canonical decimal form: no plus sign, no leading zeros, no spaces.
     package init?(decimal text: Span<UInt8>) {
         let isNegative = text.count > 0 && text[0] == UInt8(ascii: "-")
         let firstDigit = isNegative ? 1 : 0

@@ -1,6 +1,6 @@
-/// How many answers took how long, to within a sixteenth.
+/// A histogram of latencies with a relative precision of one sixteenth.
 package struct LatencyCounts: Hashable, Sendable {
-    /// Into how many parts the times between a power of two and the next one are divided.
+    /// The number of buckets between one power of two and the next.
     private static let partCount = 16
 
     package private(set) var count = 0
@@ -16,14 +16,14 @@ package struct LatencyCounts: Hashable, Sendable {
         longest = max(longest, nanoseconds)
     }
 
-    /// Adds what was counted elsewhere.
+    /// Adds the counts of another histogram.
     package mutating func add(_ other: LatencyCounts) {
         for index in counts.indices { counts[index] += other.counts[index] }
         count += other.count
         longest = max(longest, other.longest)
     }
 
-    /// The time in which so many of a million answers came, in nanoseconds, rounded up; 0 without any.
+    /// The latency within which `perMillion` millionths of the samples fall, in nanoseconds and rounded up; 0 without samples.
     package func percentile(perMillion: Int) -> UInt64 {
         var remaining = max(1, (count * perMillion + 999_999) / 1_000_000)
         for index in counts.indices {
@@ -36,7 +36,7 @@ package struct LatencyCounts: Hashable, Sendable {
     private static func index(of nanoseconds: UInt64) -> Int {
         guard nanoseconds >= UInt64(partCount) else { return Int(nanoseconds) }
         let power = 63 - nanoseconds.leadingZeroBitCount
-        // The four bits behind the first one.
+        // The four bits after the highest set bit select the bucket.
         return (power - 3) * partCount + Int(nanoseconds >> (power - 4) & 15)
     }
 

@@ -1,9 +1,9 @@
 public import Synchronization
 
-/// A value that one thread at a time may touch, behind a lock that the thread sanitizer sees through.
+/// A value protected by a mutex whose synchronisation the thread sanitizer can observe.
 ///
-/// When a `Mutex` is contended it is the kernel that hands it over (Swift 6.3.1 on Linux), which the sanitizer does not notice.
-/// A word that each holder reads first and writes last tells it the same, for two instructions.
+/// The kernel hands over a contended `Mutex` (Swift 6.3.1 on Linux), which the sanitizer does not notice. So each holder also
+/// loads the atomic `baton` first and stores it last, which shows the sanitizer the same ordering and costs two instructions.
 ///
 /// Inlinable for the writes of `gridbench store`.
 @usableFromInline
@@ -16,7 +16,7 @@ package struct Locked<Value: ~Copyable>: ~Copyable, Sendable {
         mutex = Mutex(value)
     }
 
-    /// Calls `body` with the value, when nobody else has it.
+    /// Calls `body` with the value while holding the lock, waiting for the lock if necessary.
     @inlinable @inline(__always)
     package func withLock<Result: ~Copyable, Failure: Error>(
         _ body: (inout sending Value) throws(Failure) -> sending Result
@@ -28,7 +28,7 @@ package struct Locked<Value: ~Copyable>: ~Copyable, Sendable {
         }
     }
 
-    /// Calls `body` with the value, unless somebody else has it.
+    /// Calls `body` with the value while holding the lock; does nothing if another thread holds it.
     @inlinable @inline(__always)
     package func withLockIfAvailable(_ body: (inout sending Value) -> Void) {
         mutex.withLockIfAvailable { value in

@@ -121,7 +121,7 @@ package struct OrderedKeyMap<Value: Sendable>: Sendable {
     package mutating func removeAll() {
         let wasEmpty = isEmpty
         entries.removeAll(keepingCapacity: entries.capacity <= 1_024)
-        // An index without entries has no marks either.
+        // An empty map's index has no `removed` marks either, so a small one can be kept.
         if !wasEmpty || index.count > 2_048 { index = [] }
         first = 0
         holeCount = 0
@@ -136,7 +136,7 @@ package struct OrderedKeyMap<Value: Sendable>: Sendable {
         var places = index.mutableSpan
         while places[probe] != Int32(position) { probe = (probe + 1) & mask }
         places[probe] = Self.removed
-        // No probe needs to pass the marks at the end of a run.
+        // `removed` marks directly before an unused place can become unused, because no lookup needs to probe past them.
         while places[probe] == Self.removed, places[(probe + 1) & mask] == Self.unused {
             places[probe] = Self.unused
             probe = (probe - 1) & mask

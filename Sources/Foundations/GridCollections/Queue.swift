@@ -10,7 +10,7 @@ package struct Queue<Element> {
 
     package mutating func popFirst() -> Element? {
         let first = elements.popFirst()
-        // A slice keeps what it has dropped.
+        // A slice retains the storage of removed elements, so copy it once they outnumber the remaining ones.
         if elements.startIndex > elements.count { elements = Array(elements)[...] }
         return first
     }

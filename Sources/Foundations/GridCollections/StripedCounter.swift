@@ -15,7 +15,7 @@ package struct StripedCounter: ~Copyable, Sendable {
     @inlinable @inline(__always)
     package func increment() {
         var marker: UInt8 = 0
-        // Only the address is used: each thread has a stack of its own.
+        // Safe because the pointer is never dereferenced; its address selects a stripe, since each thread has its own stack.
         let address = unsafe withUnsafePointer(to: &marker) { UInt(bitPattern: $0) }
         let stripe = Int(((address >> 16) &* 0x9E37_79B9_7F4A_7C15) >> 60)
         stripes[stripe &* 8].wrappingAdd(1, ordering: .relaxed)
