@@ -8,7 +8,7 @@ extension Duration {
         precondition(signed >= 0, "a span of time is negative: \(self)")
         let word = UInt128(truncatingIfNeeded: signed)
         let (high, low) = (UInt64(truncatingIfNeeded: word >> 64), UInt64(truncatingIfNeeded: word))
-        // Beyond 584 years nanoseconds do not fit. Below, the quotient fits and is one instruction.
+        // More than 584 years do not fit into 64 bits of nanoseconds. Otherwise the division takes one instruction.
         let attosecondsPerNanosecond: UInt64 = 1_000_000_000
         guard high < attosecondsPerNanosecond else { return .max }
         return attosecondsPerNanosecond.dividingFullWidth((high, low)).quotient

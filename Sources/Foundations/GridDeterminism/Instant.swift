@@ -1,6 +1,6 @@
 /// A point on a monotonic clock, in nanoseconds since an origin that only the driver knows.
 ///
-/// Core code never reads a clock: whoever drives it passes the current instant in. Instants of different
+/// Core code never reads a clock: the driver passes the current instant in. Instants of different
 /// nodes are not comparable; for those there is ``WallTime``.
 ///
 /// Inlinable, because timers compare instants all the time; `gridbench simulator` shows it.

@@ -1,4 +1,4 @@
-/// What the driver's clocks said at one event: the monotonic clock for waiting, the wall clock for stamping.
+/// The readings of the driver's clocks at one event: the monotonic clock for timeouts, and the wall clock for timestamps.
 @usableFromInline
 package struct Moment: Hashable, Sendable {
     @usableFromInline

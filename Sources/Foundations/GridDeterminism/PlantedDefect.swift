@@ -1,10 +1,10 @@
-/// A mistake that is made on purpose, so that the simulator can show that it finds it.
+/// A deliberate bug that serves to prove that the simulator detects it.
 ///
 /// No defect exists in a normal build: ``isPlanted`` is the constant `false` there, and the optimiser removes what
-/// depends on it. A build with `-Xswiftc -DGRID_PLANTED_DEFECTS` makes the one that its task names.
+/// depends on it. A build with `-Xswiftc -DGRID_PLANTED_DEFECTS` enables the one in the task-local value `active`.
 @usableFromInline
 package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
-    /// A clock learns nothing from the stamps of others.
+    /// The hybrid logical clock ignores the timestamps of other nodes.
     case skippedClockMerge = "skipped-clock-merge"
     /// A read repair gives the entry a stamp of its own.
     case restampedRepair = "restamped-repair"
@@ -16,35 +16,35 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case silentOverflow = "silent-overflow"
     /// A quorum of writes is half of the owners.
     case wrongQuorumCount = "wrong-quorum-count"
-    /// A store serves entries whose time has come.
+    /// A store serves expired entries.
     case servedAfterExpiry = "served-after-expiry"
-    /// Owners compare entries whose time has come, which each of them removes at a moment of its own.
+    /// Anti-entropy compares expired entries, which each owner removes at a different time.
     case digestOfExpired = "digest-of-expired"
-    /// An owner forgets that it has evicted something, and gets it back.
+    /// An owner does not record its evictions, so it receives the evicted entries again.
     case evictionRefill = "eviction-refill"
-    /// A member forgets what it owned before the new owners have it.
+    /// A former owner drops a slot before the new owners have it.
     case earlyCleanup = "early-disposal"
-    /// A member that hears that it is suspected says nothing.
+    /// A member does not refute a suspicion of itself.
     case unrefutedSuspicion = "unrefuted-suspicion"
-    /// A watermark takes no notice of what waits for the owner.
+    /// A watermark advances although changes are still waiting to be sent to the owner.
     case blindWatermark = "blind-watermark"
-    /// A member that was away for very long keeps what others may have deleted.
+    /// A member that was separated for very long keeps entries that other members may have deleted.
     case keptAfterAbsence = "kept-after-absence"
-    /// A write that depends on nothing is stamped where it arrives.
+    /// An unconditional write gets its version at the node where it arrives, instead of at the primary.
     case unorderedWrite = "unordered-write"
-    /// A delete that finds nothing at the primary asks nobody and leaves no tombstone.
+    /// A delete that finds nothing at the primary does not ask the other owners, and leaves no tombstone.
     case skippedTombstone = "skipped-tombstone"
-    /// A primary that has evicted takes its misses for true.
+    /// A primary treats a miss as proof that the key is absent, although it may have evicted the key.
     case trustedMiss = "trusted-miss"
     /// The entry node acknowledges a change without applying it to its own copy.
     case unappliedOwnWrite = "unapplied-own-write"
-    /// A new primary decides without asking anybody.
+    /// A new primary executes writes without first querying the other owners.
     case hastyTakeover = "hasty-takeover"
-    /// A flush stays at the member that was asked.
+    /// A flush is applied only at the member that received it.
     case localFlush = "local-flush"
-    /// A change that waited at a paused primary gets a fresh stamp.
+    /// A write whose deadline passed at a paused primary is still executed, with a fresh timestamp.
     case lateOrder = "late-order"
-    /// A new owner takes its misses for true at once.
+    /// A new owner treats a slot as synced, and trusts its misses, before it has received the slot.
     case prematureSettling = "premature-settling"
     /// A loader does not wait for the holder of a lease.
     case sharedLease = "shared-lease"
@@ -52,7 +52,7 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case unconditionalFill = "unconditional-fill"
     /// An invalidation ends after one round, although a member's clock is ahead of its fence.
     case hastyInvalidation = "hasty-invalidation"
-    /// Watchers are not told that an owner has gone or is silent.
+    /// Watchers get no gap event when an owner has gone or is silent.
     case silentGap = "silent-gap"
     /// Messages and change events do not wait for the writes before them.
     case earlyNotice = "early-notice"
@@ -64,13 +64,13 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case ignoredLock = "ignored-lock"
     /// A lock lasts until it is released.
     case endlessLock = "endless-lock"
-    /// News leaves a reservation in the near cache, so an answer that it has overtaken is kept.
+    /// An invalidation leaves a reservation in the near cache, so a stale reply that it has overtaken is cached.
     case keptReservation = "kept-reservation"
-    /// Near copies go on serving after news was lost.
+    /// Near copies are still served after invalidations were lost.
     case ignoredNewsGap = "ignored-news-gap"
-    /// Near copies go on serving when their owner is not heard any more.
+    /// Near copies are still served after their owner has fallen silent.
     case endlessCopyLease = "endless-copy-lease"
-    /// An owner evicts an entry, and does not tell those who keep copies.
+    /// An owner evicts an entry without notifying the nodes that hold near copies of it.
     case unrecalledCopy = "unrecalled-copy"
     /// A save does not read its parts back, and so keeps damaged ones.
     case uncheckedPart = "unchecked-part"
@@ -80,17 +80,17 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case unsavedFence = "unsaved-fence"
     /// An earlier snapshot supplies keys that have changed since.
     case refilledChange = "refilled-change"
-    /// A cluster serves, and leaves its snapshot marked as clean.
+    /// A cluster starts serving without marking its clean snapshot as outdated.
     case foreverClean = "forever-clean"
 
     #if GRID_PLANTED_DEFECTS
         /// The defect of this task and its children.
         @TaskLocal package static var active: PlantedDefect?
 
-        /// Whether the mistake is to be made.
+        /// Whether this defect is enabled.
         package var isPlanted: Bool { Self.active == self }
     #else
-        /// Whether the mistake is to be made: never.
+        /// Whether this defect is enabled, which it never is in a normal build.
         @inlinable
         package var isPlanted: Bool { false }
     #endif

@@ -1,4 +1,4 @@
-/// A small random number generator whose whole future is its seed.
+/// A small random number generator whose output is fully determined by its seed.
 ///
 /// The algorithm is xoshiro256**, seeded through SplitMix64, so two runs of one seed agree on every platform.
 /// Give each component its own ``split()``: a new draw in one component then does not shift the others.
@@ -27,7 +27,7 @@ package struct SeededRandom: RandomNumberGenerator, Sendable {
         return result
     }
 
-    /// A generator with a future of its own.
+    /// Returns an independent generator that is seeded from this one.
     package mutating func split() -> SeededRandom { SeededRandom(seed: next()) }
 
     /// A uniform integer in `0..<bound`, by multiplication with rejection.
@@ -67,7 +67,7 @@ package struct SeededRandom: RandomNumberGenerator, Sendable {
     }
 }
 
-/// The stream that spreads one seed over several words.
+/// The generator that expands one seed into several words of state.
 ///
 /// Source: Steele, Lea, Flood, "Fast Splittable Pseudorandom Number Generators" (2014).
 private struct SplitMix64 {
