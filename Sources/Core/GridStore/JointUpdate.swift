@@ -14,7 +14,7 @@ package struct JointUpdate {
     private let store: ShardedStore
     private let holding: HeldShard?
 
-    /// With `holding` all keys are of that shard.
+    /// If `holding` is given, all keys must belong to that locked shard.
     package init(of store: ShardedStore, within holding: HeldShard? = nil) {
         (self.store, self.holding) = (store, holding)
     }
@@ -24,17 +24,17 @@ package struct JointUpdate {
 
     /// Changes entries one after the other, with no other write in between.
     ///
-    /// `decide` is asked for each update in turn, by its index, and sees what those before have changed. Readers see all
-    /// changes or none. An entry that is evicted for one update is put back for a later one. `report` hears
-    /// what came of an operation on a collection before the next decision. The caller asks the ``Admission`` beforehand, once for all.
+    /// `decide` is called for each update in turn, with its index, and sees the earlier changes. Readers see all changes or none. An
+    /// entry that is evicted for one update is restored for a later one. `report` receives the result of each collection operation
+    /// before the next decision. The caller checks the ``Admission`` beforehand, once for all updates.
     ///
     /// - Returns: why updates could not be made; `nil` for those that could.
-    /// - Precondition: ``canLock(slotCount:)`` says so for the slots of the keys.
+    /// - Precondition: ``canLock(slotCount:)`` returns `true` for the slots of the keys.
     package func make(
         _ updates: [PlannedUpdate], at now: WallTime, hearing report: (CollectionReport) -> Void = { _ in },
         decide: Decision
     ) -> [StoreError?] {
-        // Others do not wait for the compression.
+        // Compresses before locking, so that other threads do not wait for it.
         let prepared = prepare(updates)
         var failures: [StoreError?] = []
         var isNeeded = [Bool](repeating: false, count: store.shards.count)
@@ -65,7 +65,7 @@ package struct JointUpdate {
         }
     }
 
-    /// An invalidation takes no lock of a shard, and must not end an entry between two updates.
+    /// Freezes the tag fences if needed: an invalidation takes no shard lock, and must not hide an entry between two updates.
     private func make(
         _ updates: [PlannedUpdate], _ prepared: [Prepared], within lockedShards: borrowing LockedShards,
         of shards: [LockedShard], at now: WallTime, hearing report: (CollectionReport) -> Void,
@@ -146,7 +146,7 @@ package struct JointUpdate {
                         update.newValue.span, storedAs: stored.span,
                         encoding, at: now)
                 }
-                // What is read or written together does not make room for itself.
+                // Marks the entry as used, so that making room for these updates does not evict it.
                 if updates.count > 1 || store.shared.keySpaces.isLimited(spaceOf: key) {
                     store.heldEntry(key, fingerprint)?.noteUse()
                 }

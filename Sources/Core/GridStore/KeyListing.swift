@@ -4,8 +4,8 @@ package import GridIdentity
 
 /// Goes through all keys of a store.
 ///
-/// A place says how much is done: of one index table after the other, and within a table in the order of ``ScanCursor``. So a key that is
-/// ahead of a place stays ahead of it. In a large table several buckets may have the same place, and are reported together.
+/// A *place* is the listing's cursor: an index table, and a position within it in ``ScanCursor`` order. So a key that is ahead of a
+/// place stays ahead of it. In a large table several buckets may have the same place, and are reported together.
 package struct KeyListing {
     /// How many places there are, as a binary logarithm.
     ///
@@ -59,7 +59,7 @@ package struct KeyListing {
         return nil
     }
 
-    /// A live key, which one depends on `draw`; `nil` when there is none.
+    /// A live key that the random number `draw` selects; `nil` if there is none.
     package func anyKey(_ draw: UInt64, at now: WallTime) -> [UInt8]? {
         guard store.liveEntryCount > 0 else { return nil }
         var found: [[UInt8]] = []

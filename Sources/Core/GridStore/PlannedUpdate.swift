@@ -2,7 +2,7 @@ package import GridIdentity
 
 /// A change of one entry among several.
 package struct PlannedUpdate: Sendable {
-    /// What it has to do with an ``EntryLabel``.
+    /// How the update uses an ``EntryLabel``.
     package enum LabelUse: Sendable {
         case none
         /// The decision is given the label, if there is one, in front of the value.
@@ -19,7 +19,7 @@ package struct PlannedUpdate: Sendable {
     package let newValue: [UInt8]
     /// Whether the decision depends on the value that is held.
     package let readsValue: Bool
-    /// Whether the decision depends on nothing that is held.
+    /// Whether the decision is independent of the existing entry.
     package let isBlind: Bool
     package let labelUse: LabelUse
 

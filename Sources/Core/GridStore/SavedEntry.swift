@@ -21,7 +21,7 @@ struct SavedEntry {
             let update = updates[index]
             guard seen.updateValue(true, forKey: update.key) == nil, !update.isBlind,
                 let entry = store.heldEntry(update.key.span, fingerprint(index)), entry.isLive(at: now),
-                // While there is room, an edit of a large value does not pay for a copy.
+                // Copying a large value is costly, so it is saved only if the shard has had to evict.
                 entry.byteCount < Entry.largeByteCount
                     || store.hasEvicted(near: update.slot) && !entry.isCollection
             else { continue }

@@ -4,8 +4,8 @@ package import GridVersioning
 
 /// What owners need to find out how their copies differ.
 ///
-/// All of it is as of a cut-off: what is over by then is left out, because each node forgets it at a moment of its own. Take
-/// one some seconds ahead of all clocks.
+/// All results are as of a cut-off time. Entries that have ended by then are left out, because each node removes them at a different
+/// moment. Choose a cut-off some seconds ahead of all clocks.
 extension ShardedStore {
     /// Begins to keep digests, or goes on adding up what is held for about `entryBudget` entries; returns whether that is done.
     package func prepareDigests(entryBudget: Int = 4_096, at now: WallTime) -> Bool {
@@ -21,8 +21,8 @@ extension ShardedStore {
 
     /// The digests of all slots: sums over the values that have not expired by `cutoff`.
     ///
-    /// Tombstones do not count, nor do expired values that are remembered like them: one node may have forgotten what another
-    /// still knows. As of the beginning of time, zero, everything counts that is held.
+    /// Tombstones and expired values do not count, because one node may have dropped those that another still holds. With a cut-off
+    /// of zero, every held entry counts.
     ///
     /// - Precondition: ``prepareDigests(entryBudget:at:)`` has returned `true`.
     /// - Complexity: O(slots · periods), independent of the number of entries.
@@ -42,7 +42,7 @@ extension ShardedStore {
 
     /// The versions that a slot holds, in ascending order; `nil` when there are more than `limit`.
     ///
-    /// Tombstones and expired values are among them until they may be forgotten at `cutoff`: who holds an older value has to
+    /// Tombstones and expired values are included unless they may be dropped by `cutoff`, because an owner with an older value has to
     /// learn of them.
     ///
     /// - Complexity: O(n log n) in the entries of the slot.
@@ -75,14 +75,14 @@ extension ShardedStore {
         shard(of: slot).withLock { $0.table.noteRefusal(of: version, slotIndex: slot.index) }
     }
 
-    /// The node wants everything of a slot that it has lost, because it has become an owner.
+    /// Clears a slot's eviction stamp, so that the store accepts the slot's absent keys again.
     package func forgetEvictions(in slot: KeySlot) {
         shard(of: slot).withLock { $0.table.digests.forgetEvictions(slotIndex: slot.index) }
     }
 }
 
 extension LockedShard {
-    /// The lock is given up between the steps of the scan.
+    /// Lists the versions of a slot, releasing the lock between the steps of the scan.
     fileprivate func keyVersions(
         of slot: KeySlot, asOf cutoff: WallTime, limit: Int, hiding fences: FenceLedger
     ) -> [KeyVersion]? {

@@ -32,7 +32,7 @@ extension ShardedStore {
             forKey: key, settings.fingerprint(of: key, in: slot), readAt: now, extent: extent, body)
     }
 
-    /// The same for a key that is hashed already.
+    /// Visits the stored entry of a key whose fingerprint is known already.
     @discardableResult
     package func visitStoredEntry(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, readAt now: WallTime?,
@@ -52,7 +52,7 @@ extension ShardedStore {
         }
     }
 
-    /// The same with a result, or `nil` when there is no entry; being generic, it is slower.
+    /// Returns the result of `body` for the stored entry, or `nil` if there is none; being generic, it is slower than a visit.
     package func withStoredEntry<Value, Failure: Error>(
         forKey key: Span<UInt8>, in slot: KeySlot, readAt now: WallTime? = nil,
         _ body: (EntryMetadata, Span<UInt8>) throws(Failure) -> Value
@@ -87,7 +87,7 @@ extension ShardedStore {
             IndexScan(of: slot, in: shard.directory).step(from: cursor, to: end, hiding: shared.fences) {
                 entry, _ in
                 guard entry.slotIndex == slot.index else { return true }
-                // The key stays in place while the shard is locked.
+                // Safe because the key stays in place while the shard is locked.
                 let extent = entry.isCollection ? extent(unsafe entry.keyBytes.span, entry.version) : .whole
                 entry.visitPortableForm(settings.dictionary, shared.tags, extent: extent) {
                     byteCount += Entry.headerByteCount + entry.keyByteCount + $1.count

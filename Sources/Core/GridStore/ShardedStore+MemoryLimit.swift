@@ -3,7 +3,7 @@ package import GridIdentity
 
 // The limits of the store and of its key spaces, which change while it is used.
 extension ShardedStore {
-    /// What index, pages, large entries and what is set aside may take together.
+    /// The limit on the index, pages, large entries and set-aside bytes together.
     package var memoryLimitInBytes: Int { memory.limitInBytes }
 
     /// The limits that ``setMemoryLimit(_:at:)`` takes at the moment.
@@ -14,7 +14,7 @@ extension ShardedStore {
         return least...max(least, StoreConfiguration.maximumShardByteCount * shards.count)
     }
 
-    /// Changes the limit; a lower one evicts what is above it, a few pages at a time, so that nobody waits for long.
+    /// Changes the limit; a lower one evicts the excess a few pages at a time, so that no lock is held for long.
     ///
     /// - Returns: whether the limit is one of ``possibleMemoryLimits``; otherwise nothing has changed.
     /// - Complexity: O(what is evicted).
@@ -24,21 +24,21 @@ extension ShardedStore {
         return true
     }
 
-    /// Has the limit cover so many bytes that the node holds elsewhere, and the digests, until the next call; evicts if need be.
+    /// Counts the digests, and `byteCount` bytes that the node holds elsewhere, against the limit until the next call; may evict.
     ///
     /// Together they get a quarter of the limit at most, and nothing that a shard needs for the largest value.
     ///
     /// - Complexity: O(shards + what is evicted).
     package func setAside(byteCount: Int, at now: WallTime) { memory.setAside(byteCount: byteCount, at: now) }
 
-    /// What the values of a key space take; without a limit, number 0 has all of the arena that the others do not have.
+    /// The usage of a key space; key space 0, unless it has a limit, is charged all arena memory that the others do not use.
     package func usage(of space: KeySpace) -> KeySpaceUsage {
         var usage = heldUsage(of: space)
         usage.entryCount = max(0, usage.entryCount - shared.fences.unsweptCount(of: space))
         return usage
     }
 
-    /// The same, with the values that are flushed and were not swept yet.
+    /// The usage of a key space, including flushed values that have not been swept yet.
     func heldUsage(of space: KeySpace) -> KeySpaceUsage {
         guard space == .zero, !shared.keySpaces.isLimited(space) else {
             return shared.keySpaces.usage(of: space)
@@ -58,14 +58,14 @@ extension ShardedStore {
         min(configuration.maximumValueByteCount, shared.keySpaces.maximumValueByteCount(forKey: key))
     }
 
-    /// Lets a key space take so many bytes of the store's limit at most, or any part of it, and evicts what is too much.
+    /// Sets the limit of a key space within the store's limit, or removes it for `nil`, and evicts the excess.
     ///
-    /// - Complexity: the first limit of number 0 looks at every entry, a shard at a time.
+    /// - Complexity: the first limit on key space 0 visits every entry, a shard at a time.
     package func setMemoryLimit(_ byteCount: Int?, of space: KeySpace, at now: WallTime) {
         shared.keySpaces.setLimit(byteCount, of: space, in: shards, at: now)
     }
 
-    /// Evicts what the store, or the key space of a key that was just written, takes too much; no shard may be locked.
+    /// Evicts until the store and the key space of the written key are within their limits; no shard may be locked.
     @inline(__always)
     func trim(afterWriting key: Span<UInt8>, at now: WallTime) {
         if _slowPath(shared.pins.pinsAny) { shared.removals.makeRoom(in: self, at: now) }

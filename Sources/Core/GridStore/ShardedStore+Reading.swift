@@ -1,7 +1,7 @@
 package import GridDeterminism
 import GridIdentity
 
-/// What a read of a value has met.
+/// The outcome of reading a value.
 package enum ValueVisit: Hashable, Sendable {
     case found
     case missing
@@ -18,7 +18,7 @@ extension ShardedStore {
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, hasPassed: (WallTime) -> Bool,
         _ body: (Span<UInt8>) -> Void
     ) -> ValueVisit {
-        // The entry stays in place during the visit.
+        // Safe because the entry stays in place during the visit.
         if reader.visitLikelyEntry(of: key, fingerprint, hasPassed, { body(unsafe $0.storedBytes.span) }) {
             return .found
         }
@@ -30,9 +30,9 @@ extension ShardedStore {
         return visit
     }
 
-    /// The same for a part of the value, with what else is known of the entry; returns whether there is one.
+    /// Calls `body` with a part of a live entry's value and with its outline; returns whether there is such an entry.
     ///
-    /// A compressed value is expanded up to the end of the part. If that is far in and the part short, it is stored expanded.
+    /// A compressed value is decompressed up to the end of the part. After a read of a short part far into it, it is stored uncompressed.
     package func visitEntry(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, part: ValuePart = .whole, at now: WallTime,
         _ body: (Span<UInt8>, EntryOutline) -> Void
@@ -41,7 +41,7 @@ extension ShardedStore {
         let isFound = reader.visitEntry(of: key, fingerprint, { $0 <= now }) {
             wasCostly = $0.visit(part, $1, body)
         }
-        // Nothing could be evicted for the expanded value.
+        // With pinned entries, there may be nothing to evict for the uncompressed value.
         guard wasCostly, !shared.pins.pinsAny else { return isFound }
         shard(of: fingerprint.slot).withLock { $0.expand(key, fingerprint, at: now) }
         trim(afterWriting: key, at: now)
@@ -63,17 +63,17 @@ extension ShardedStore {
         reader.read(key, fingerprint, at: now) { $0.copyValue($1, into: &buffer) }
     }
 
-    /// Asks for the memory that reads or writes of some keys will need: for the buckets first, then for the entries.
+    /// Prefetches the memory that reads or writes of some keys will need: first the buckets, then the entries.
     ///
-    /// Most of a single look-up is waiting for memory; this way many wait together. It does so for the first sixteen, about as many reads of memory as a
-    /// processor has under way. It changes nothing but the time.
+    /// A single look-up mostly waits for memory, and prefetching overlaps those waits. Only the first sixteen keys are prefetched,
+    /// about as many loads as a processor can have in flight. It affects only the speed.
     ///
     /// Source: Chen, Ailamaki, Gibbons, Mowry, "Improving Hash Join Performance through Prefetching" (ICDE 2004), group prefetching.
     package func prefetch(_ fingerprints: Span<KeyFingerprint>) { reader.prefetch(fingerprints) }
 
     /// The keys that were read most lately, the hottest first.
     ///
-    /// They are found in a sample of the reads that take no lock.
+    /// They are found in a sample of the reads that hit.
     package func hotKeys(limit: Int) -> [HotKey] { reader.hottest(limit: limit) }
 
     /// Whether reads without a lock are counted and sampled for hot keys; a benchmark turns it off to see what that costs.

@@ -14,7 +14,7 @@ extension ShardedStore {
         return sweeper.sweep(self, budget: budget, at: now)
     }
 
-    /// Takes note that nothing older than what was written up to `stamp` can come from anywhere any more.
+    /// Advances the tombstone horizon: no write up to `stamp` can still arrive from any node.
     ///
     /// Tombstones up to it are removed by the next sweep, and expired values leave none. An earlier stamp than before changes
     /// nothing; ``removeAll()`` does not change it either.
@@ -34,10 +34,10 @@ extension ShardedStore {
         shared.horizon.agingLimit = stamp?.packed ?? .max
     }
 
-    /// Keeps every tombstone while that `isNeeded`, because entries of any age may still be merged.
+    /// Keeps every tombstone while `isNeeded` is true, because entries of any age may still be merged.
     package func keepAllDeletions(_ isNeeded: Bool) { shared.horizon.suspend(isNeeded) }
 
-    /// Keeps tombstones for five grace periods, whatever was agreed, while former owners have yet to offer what they hold.
+    /// While former owners have yet to send their entries, keeps tombstones for five grace periods, regardless of the horizon.
     package func awaitOffers(_ awaits: Bool) { shared.horizon.awaitOffers(awaits) }
 
     /// Forgets every entry, tombstones included, and gives the memory back.
@@ -62,7 +62,7 @@ extension ShardedStore {
     /// How many entries have a value, those included that have expired but were not swept yet.
     package var liveEntryCount: Int { max(0, heldEntryCount - shared.fences.unsweptCount) }
 
-    /// The same, and those that are flushed and were not swept yet.
+    /// The count of ``liveEntryCount`` plus the flushed entries that have not been swept yet.
     var heldEntryCount: Int { shards.sum { $0.table.liveEntryCount } }
 
     /// Whether there is no entry, not even a tombstone.
@@ -77,7 +77,7 @@ extension ShardedStore {
         shared.readers.addStatistics(to: &total)
         for shard in shards { shard.withLock { $0.addStatistics(to: &total) } }
         total.liveEntryCount = max(0, total.liveEntryCount - shared.fences.unsweptCount)
-        // Memory goes from shard to shard.
+        // Memory moves between shards, so the sum of their peaks can exceed the limit.
         total.peakByteCount = min(total.peakByteCount, memory.greatestLimitInBytes)
         return total
     }

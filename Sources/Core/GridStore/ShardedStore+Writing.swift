@@ -10,11 +10,11 @@ extension ShardedStore {
     /// tombstone before a value). So it is commutative, associative and idempotent, whatever the clock says. The
     /// value of a tombstone is ignored, and so is an entry behind a flush fence.
     ///
-    /// Without `refillsEvicted`, an entry of a key that is not held is ignored if something as recent was evicted from its slot: that
-    /// may have been a newer version of the same key. What `isAdmitted` is not checked by the ``Admission``.
+    /// Unless `refillsEvicted`, an entry for an absent key is ignored if an entry at least as recent was evicted from its slot, which
+    /// may have been a newer version of the same key. If `isAdmitted`, the ``Admission`` check is skipped.
     ///
-    /// - Throws: ``StoreError`` when a limit is exceeded or compressed bytes are not what they claim. When there is no room, an
-    ///   older entry goes, too: nothing is better than what is outdated.
+    /// - Throws: ``StoreError`` when a limit is exceeded or compressed bytes are corrupt. If there is no room, the key's older entry is
+    ///   evicted too, because a miss is better than an outdated value.
     package func merge(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
         refillsEvicted: Bool = true, isAdmitted: Bool = false,
@@ -69,9 +69,9 @@ extension ShardedStore {
     package typealias Stamping = (_ key: Span<UInt8>, KeySlot, _ now: WallTime) -> Version?
     package typealias StampedWrite = (version: Version, outcome: MergeOutcome)
 
-    /// The same for a write that begins here.
+    /// Stores a write that originates on this node, with the version that `stamp` assigns under the shard's lock.
     ///
-    /// - Returns: `nil`, having done nothing, when `stamp` does.
+    /// - Returns: `nil`, having done nothing, if `stamp` returns `nil`.
     package func store(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
         at now: WallTime, stamp: Stamping
@@ -79,7 +79,7 @@ extension ShardedStore {
         try check(key: key, valueByteCount: value.count)
         guard compressor.isWorthTrying(byteCount: value.count) || shared.keySpaces.isLimited(spaceOf: key)
         else {
-            // Apart from the other merges, so that the compiler leaves out what a raw value does not need.
+            // Separate from the other merges, so that the compiler can specialise it for raw values.
             @inline(always)
             func mergeRaw(into shard: inout sending Shard) throws(StoreError) -> sending StampedWrite? {
                 shard.table.digests.prefetch(slotIndex: fingerprint.slotIndex, stampedAt: now, expiry: expiry)
@@ -91,7 +91,7 @@ extension ShardedStore {
             defer { memory.repayOverdraft(at: now) }
             return try shard(of: fingerprint.slot).withLock(mergeRaw)
         }
-        // A refusal within the shard would count as an eviction, of what no other store has.
+        // Checks the size first, because a refusal in the shard would record the eviction of a write that no other owner has.
         let maximum = maximumValueByteCount(forKey: key)
         guard value.count <= maximum else {
             throw .valueTooLarge(byteCount: value.count, maximumByteCount: maximum)
@@ -136,9 +136,9 @@ extension ShardedStore {
 
     /// Decides what becomes of an entry.
     ///
-    /// It is given the metadata held under the key, tombstones and expired entries included, and the value, not
-    /// compressed, when the entry is live; an empty one stands for a compressed value that nobody reads. It runs within the shard's
-    /// lock and must not call the store.
+    /// It receives the key's metadata, even for a tombstone or an expired entry, and the uncompressed value if the entry is live.
+    /// Without `readsValue`, an empty span stands in for a value that is not stored raw. It runs within the shard's lock and must not
+    /// call the store.
     package typealias EntryDecision = (_ held: EntryMetadata?, _ liveValue: Span<UInt8>?) -> EntryChange
 
     /// Keeps other writers away from `keys`, which are in `slot`, while `body` reads and changes them by the calls that take a held shard.
@@ -153,11 +153,11 @@ extension ShardedStore {
 
     /// Changes an entry depending on what it is, with no other write in between.
     ///
-    /// `readsValue`: whether the decision depends on the value itself. If not, others need not wait until it is expanded.
+    /// `readsValue`: whether the decision depends on the value itself. If not, the value is not decompressed under the lock.
     ///
     /// `compresses`: whether `newValue` may be stored as a whole, and so is to be compressed first.
     ///
-    /// - Returns: `nil` when nothing was to be changed, or an expiry without a live entry.
+    /// - Returns: `nil` if `decide` chose no change, or changed the expiry of a key without a live entry.
     package func update(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, newValue: Span<UInt8>,
         readsValue: Bool = true, compresses: Bool = true, within holding: HeldShard? = nil,

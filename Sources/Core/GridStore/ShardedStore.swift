@@ -4,7 +4,7 @@ package import GridIdentity
 /// The entries that one node holds: a synchronous, bounded, thread-safe map from keys to versioned values.
 ///
 /// Every slot belongs to one shard, and every shard has its own lock, index and memory. Writing takes the lock; most
-/// reading does not, and then waits for nobody. The store reads no clock and draws no random number: the same calls in the
+/// reading does not, and then never blocks. The store reads no clock and draws no random number: the same calls in the
 /// same order from one thread, with the same seed, give the same results in every process.
 ///
 /// **Memory.** Each shard has a part of ``memoryLimitInBytes``, and takes more from a common reserve while there is any (see
@@ -20,7 +20,7 @@ package final class ShardedStore: Sendable {
     let reader: StoreReader
     let memory: MemoryLimit
     let sweeper = StoreSweeper()
-    // What ``shards`` shows.
+    // The storage that ``shards`` point to.
     private let states: FixedTable<Locked<Shard>>
 
     /// Makes an empty store, which takes memory only as it is filled.
@@ -32,12 +32,12 @@ package final class ShardedStore: Sendable {
         let pool = MemoryPool()
         let tables = FixedTable(count: settings.tableCount) { _ in TableParts(memory: pool) }
         let directories = FixedTable(count: settings.shardCount) { _ in
-            // The reader keeps both.
+            // Safe because `reader` keeps `tables` alive as long as `directories`.
             unsafe DirectoryParts(settings, tables: tables.pointer(to: 0), memory: pool)
         }
         let shared = SharedLedgers(horizon: DeletionHorizon(gracePeriod: configuration.tombstoneGracePeriod))
         let states = FixedTable(count: settings.shardCount) { number in
-            // The store keeps both tables.
+            // Safe because the store keeps `directories` and `states` alive together.
             let directory = unsafe ShardDirectory(directories.pointer(to: number))
             return Locked(Shard(EntryTable(settings, number: number, directory: directory, shared: shared)))
         }
@@ -67,7 +67,7 @@ package final class ShardedStore: Sendable {
         KeyFingerprint(hash: settings.hasher.hash(key), slot: KeySlot(of: key))
     }
 
-    /// The same for a key whose slot is known.
+    /// Hashes a key whose slot is known.
     package func fingerprint(of key: Span<UInt8>, in slot: KeySlot) -> KeyFingerprint {
         settings.fingerprint(of: key, in: slot)
     }
@@ -83,7 +83,7 @@ package final class ShardedStore: Sendable {
     @inline(__always)
     func shard(of slot: KeySlot) -> LockedShard {
         let number = settings.shardNumber(ofSlot: slot.index)
-        // The table has an element for each shard.
+        // Safe because the table has an element for each shard.
         return unsafe LockedShard(
             number: number, directory: reader.directory(of: slot), state: states.pointer(to: number))
     }

@@ -43,7 +43,7 @@ package struct SlotRangeWalk: Sendable {
                 let slot = KeySlot(index: entry.slotIndex)
                 guard slots.contains(slot) else { return true }
                 byteCount += entry.byteCount
-                // The key stays in place while the shard is locked.
+                // Safe because the key stays in place while the shard is locked.
                 entry.visitPortableForm(store.settings.dictionary, store.shared.tags) {
                     body(unsafe entry.keyBytes.span, slot, $0, $1)
                 }

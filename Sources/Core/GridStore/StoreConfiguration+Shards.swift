@@ -1,5 +1,5 @@
 extension StoreConfiguration {
-    /// How many shards a store has when nobody asks for another number, and every shard can be of a useful size.
+    /// The default number of shards, provided that each shard can be of a useful size.
     package static let standardShardCount = 64
 
     /// What an entry takes beside its value at most: its key, and a header with some room.

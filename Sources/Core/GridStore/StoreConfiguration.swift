@@ -31,7 +31,7 @@ package struct StoreConfiguration: Hashable, Sendable {
     package let trainsDictionary: Bool
     /// The largest value, before compression.
     package let maximumValueByteCount: Int
-    /// How long a tombstone is kept at most, counted from its version's wall-clock part.
+    /// How long a tombstone is kept unless the node shortens or extends that, counted from its version's wall-clock part.
     package let tombstoneGracePeriod: Duration
     /// The secret of the index's hash function.
     ///

@@ -1,6 +1,6 @@
 /// Why a store refused a write.
 ///
-/// The entry under the key is unchanged in every case but ``noRoom(neededByteCount:limitInBytes:)``.
+/// Even where a case says that nothing changed, a failed merge of a replica or write of a collection may evict the key's older entry.
 package enum StoreError: Error, Hashable, Sendable {
     /// The key is longer than an entry can name. Nothing changed.
     case keyTooLong(byteCount: Int, maximumByteCount: Int)
@@ -14,6 +14,6 @@ package enum StoreError: Error, Hashable, Sendable {
     /// Evicting everything that may be evicted did not free enough. Other entries, and the older entry under the
     /// key, may have been evicted on the way.
     case noRoom(neededByteCount: Int, limitInBytes: Int)
-    /// What the ``EvictionPolicy`` pins leaves no room for a write that adds to it. Nothing changed.
+    /// The values that the ``EvictionPolicy`` does not allow to evict leave no room for this write. Nothing changed.
     case outOfMemory
 }

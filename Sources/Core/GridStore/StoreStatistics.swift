@@ -7,11 +7,11 @@ package struct StoreStatistics: Hashable, Sendable {
     package var tombstoneCount = 0
     /// Memory of the pages and large allocations that hold entries, and of their table.
     package var arenaByteCount = 0
-    /// Memory of the hash indexes, and of what the eviction remembers.
+    /// Memory of the hash indexes, the probation queues and the ghost tables.
     package var indexByteCount = 0
     /// Arena and index together: what the memory limit bounds.
     package var accountedByteCount: Int { arenaByteCount + indexByteCount }
-    /// The most that was ever used at a time, or more: what each shard has used at most, added up, as far as the memory limit allowed it.
+    /// An upper bound on the peak memory use: the sum of the shards' peaks, capped at the highest memory limit so far.
     package var peakByteCount = 0
     /// Memory of the sums by which owners compare slots; see ``ShardedStore/setAside(byteCount:at:)``.
     package var digestByteCount = 0

@@ -1,9 +1,9 @@
 package import GridDeterminism
 package import GridVersioning
 
-/// On which terms a ``CollectionOperation`` is carried out.
+/// The version and expiry that a ``CollectionOperation`` gives to its collection.
 package struct CollectionChange: Hashable, Sendable {
-    /// What the collection gets if the operation changes it; `nil` for one that may only read.
+    /// The collection's new version if the operation changes it; `nil` for an operation that may only read.
     package let version: Version?
     package let expiry: WallTime?
 

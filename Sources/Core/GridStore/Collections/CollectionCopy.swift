@@ -3,7 +3,7 @@ package import GridDeterminism
 /// A collection outside of any store, on which operations are tried.
 package struct CollectionCopy: Sendable {
     package let kind: CollectionKind
-    /// As a store would keep it.
+    /// The collection in the form in which a store would keep it.
     private var stored: [UInt8]
 
     package init(_ kind: CollectionKind) {
@@ -29,13 +29,13 @@ package struct CollectionCopy: Sendable {
             .copiedItems[0]
     }
 
-    /// Carries out an operation, and tells its effects.
+    /// Carries out an operation, and returns its result and its effects (see ``CollectionEditor``).
     package mutating func carryOut(_ operand: [UInt8], limit: Int, mayDiverge: Bool = false) -> (
         result: CollectionResult, effects: [UInt8]
     ) {
         let kind = kind
         var (effects, replacement) = ([UInt8](), [UInt8]?.none)
-        // The array is not used otherwise while the collection is worked on in it.
+        // Safe because nothing else uses the array while the collection is edited in it.
         let result = unsafe stored.withUnsafeMutableBytes { bytes in
             let body = unsafe CollectionBody.stored(kind, in: bytes)
             var editor = CollectionEditor(body, stamp: 1, notesEffects: true)

@@ -9,31 +9,31 @@ package struct CollectionEntries {
 
     package init(of store: ShardedStore) { self.store = store }
 
-    /// With other members, large strings and collections keep their latest changes, to be sent to them.
+    /// Sets whether this node has peers; if so, large strings and collections keep journals of their changes for replication.
     package func note(hasPeers: Bool) { store.shared.collections.note(hasPeers: hasPeers) }
 
-    /// Whether removing a member that is not there leaves a record.
+    /// Whether another copy may have elements that this one lacks, so that removing an absent element leaves a removal record.
     package var mayDiverge: Bool { store.shared.collections.mayDiverge }
 
     /// Whether a collection has been left with many removal records since ``takeNewRemovals()``.
     package var hasNewRemovals: Bool { store.shared.horizon.wantsRemovalStamp }
 
-    /// The same, and it is asked anew from now on.
+    /// Returns ``hasNewRemovals`` and resets it.
     package func takeNewRemovals() -> Bool { store.shared.horizon.takeNewRemovals() }
 
-    /// Lets the collections of `slots` forget their removals up to `stamp`: every other copy has them, and has no addition that is missing here.
+    /// Lets the collections of `slots` drop removal records up to `stamp`: all other copies have them, and no addition is missing here.
     package func forgetRemovals(upTo stamp: HybridTimestamp, in slots: SlotSet) {
         store.shared.horizon.advanceRemovals(to: stamp, in: slots)
     }
 
-    /// While there is no other copy, no removal has to be remembered.
+    /// Sets whether this node holds the only copy, in which case no removal records are needed.
     package func note(isSoleCopy: Bool) { store.shared.horizon.note(isSoleCopy: isSoleCopy) }
 
-    /// Carries out an operation that begins with `head`, on the terms that `decide` names for what the key holds.
+    /// Carries out the operation in `operand`, with the version and expiry that `decide` returns for the key's current entry.
     ///
     /// `decide` is called within the lock of the shard. With `countsAsRead` the operation is a hit or a miss, and stores nothing.
     ///
-    /// - Returns: `nil`, having done nothing, when there are no terms.
+    /// - Returns: `nil`, having done nothing, if `decide` returns `nil`.
     package func operate(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, operand: Span<UInt8>,
         countsAsRead: Bool, within holding: HeldShard? = nil,
@@ -84,14 +84,14 @@ package struct CollectionEntries {
     }
 }
 
-/// How much of a large collection somebody wants.
+/// How much of a large collection the caller wants.
 package enum CollectionExtent: Hashable, Sendable {
     case whole
     /// No elements.
     case outline
-    /// A patch for whoever holds this version, if there is one; otherwise all.
+    /// A patch from this version if the journal reaches back that far; otherwise the whole collection.
     case changes(since: Version)
-    /// The same, but no elements in place of more than ``briefByteCount`` bytes.
+    /// Like `changes`, but without elements if the result would exceed ``briefByteCount`` bytes.
     case brief(since: Version?)
 
     /// More than this is costly to send: an entry of that size travels only to a member that has no other way to get it.
@@ -103,7 +103,7 @@ package enum CollectionExtent: Hashable, Sendable {
     }
 }
 
-/// What all shards of a store do alike with collections.
+/// The settings for collections that all shards of a store share.
 final class CollectionPolicy: Sendable {
     private let journals = Atomic(false)
     private let hasHadPeers = Atomic(false)
@@ -136,7 +136,7 @@ extension Shard {
         table.directory.find(key, fingerprint).flatMap { table.isFlushed($0.entry) ? nil : $0 }
     }
 
-    /// What is left of an entry once it has been removed if it has expired.
+    /// Removes the entry if it has expired, and returns the location of the key's remaining entry or tombstone, if any.
     @inline(__always)
     fileprivate mutating func unexpired(
         _ found: HashIndex.Location?, of key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime
@@ -146,7 +146,7 @@ extension Shard {
         return location(of: key, fingerprint)
     }
 
-    /// Lends the entry of `key`, and `bytes` as a view.
+    /// Calls `body` with the entry of `key` as a ``HeldCollection``, and with a view of `bytes`.
     @inline(__always)
     mutating func withCollection<Value>(
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ bytes: Span<UInt8> = Span(), at now: WallTime,
@@ -177,15 +177,15 @@ extension Entry {
     @inline(__always)
     func collectionBody() -> CollectionBody? {
         guard let kind = collectionKind else { return nil }
-        // The lock keeps the bytes in place, and everybody else away from them.
+        // Safe because the lock keeps the bytes in place and gives this thread exclusive access to them.
         let bytes = unsafe UnsafeMutableRawBufferPointer(mutating: UnsafeRawBufferPointer(storedBytes))
         return unsafe CollectionBody.stored(kind, in: bytes)
     }
 
-    /// Calls `body` with a collection as it travels; its shard must be locked.
+    /// Calls `body` with a collection in the form that is sent to peers; its shard must be locked.
     @inline(never)
     func visitCollection<Result>(_ extent: CollectionExtent, _ body: (Span<UInt8>) -> Result) -> Result {
-        // The lock keeps the bytes in place.
+        // Safe because the lock keeps the bytes in place.
         let stored = unsafe storedBytes
         guard unsafe stored[0] == CollectionForm.paged.rawValue else { return body(unsafe stored.span) }
         guard extent != .outline, let collection = collectionBody() else { return body(Span()) }

@@ -7,7 +7,7 @@ import GridVersioning
 /// of its copy. A delete, a string or another kind of collection raises the floor to its stamp. The latest write that left
 /// elements gives the expiry.
 ///
-/// If the older state changes what the newer one shows, the result gets a version above both, so that it replaces both everywhere.
+/// If the older state changes the newer one's visible content, the result gets a version above both, so that it replaces both everywhere.
 ///
 /// An older copy can thus still contribute elements. So repair and handoff send an older copy of a collection, where they would
 /// drop an older string.
@@ -17,11 +17,11 @@ import GridVersioning
 struct CollectionJoin {
     private let newer: EntryMetadata
     private let older: EntryMetadata
-    /// Whether an element has come, gone or changed.
+    /// Whether the result's elements or expiry differ from those of the newer state.
     private var showsOther = false
-    /// A hash of the result's elements, if it shows others.
+    /// A hash of the result's elements, computed only if `showsOther`.
     private var digest: UInt64 = 0
-    /// Whether anything has changed.
+    /// Whether anything has changed, including removal records and the floor.
     private(set) var hasChanged = false
     private(set) var expiry: WallTime?
 

@@ -1,7 +1,7 @@
 private import GridCollections
 import GridDeterminism
 
-/// Removes the expired fields of hashes that nobody uses.
+/// Removes the expired fields of hashes that are not being accessed.
 ///
 /// It looks only at pages on which a field is due.
 struct FieldExpirySweep {
@@ -10,7 +10,7 @@ struct FieldExpirySweep {
 
     private var pageNumber = 0
 
-    /// Goes on until the result counts `budget` entries; returns `true` at the end of the shard.
+    /// Continues until `result` counts `budget` entries; returns `true` at the end of the shard.
     mutating func sweep(_ shard: inout Shard, budget: Int, at now: WallTime, result: inout SweepResult)
         -> Bool
     {
@@ -18,7 +18,7 @@ struct FieldExpirySweep {
         while let number = shard.table.fieldExpiries.duePage(from: pageNumber, at: now.milliseconds) {
             guard result.visitedCount < budget else { return false }
             pageNumber = number
-            // Storing one hash anew may move the others.
+            // Copies the keys first, because storing one hash again may move the others.
             for (key, fingerprint) in takeKeys(ofPage: number, &shard.table, at: now, result: &result) {
                 // Without room for the changed copy the hash counts as evicted.
                 let hasMore = try? shard.withCollection(key.span, fingerprint, at: now) {
@@ -45,7 +45,7 @@ struct FieldExpirySweep {
                 next = min(next, expiry)
                 continue
             }
-            // The key stays in place while it is copied.
+            // Safe because the key stays in place while it is copied.
             keys.append(([UInt8](copying: unsafe entry.keyBytes.span), table.fingerprint(of: entry)))
         }
         table.fieldExpiries.reset(page: number, to: next)

@@ -12,7 +12,7 @@ struct HeldCollection {
     let hasJournal: Bool
     private let mayDiverge: Bool
     private let key: ByteView
-    /// What the key holds, whatever it is; `nil` if that is flushed.
+    /// The location of the key's entry, of any type; `nil` if there is none or it is flushed.
     private let location: HashIndex.Location?
 
     init(
@@ -40,7 +40,7 @@ struct HeldCollection {
         }
         let run = OperationRun(head, of: operand, limit: limit(in: shard), mayDiverge: mayDiverge)
         let held = location?.entry.version
-        // A merge may have given the entry a stamp that the clock has yet to hear of.
+        // A merge may have given the entry a timestamp that is ahead of this node's clock.
         let version = change.version.map { $0.following(held) }
         let stamp = version?.timestamp.packed ?? 0
         var editor = CollectionEditor(
@@ -52,7 +52,7 @@ struct HeldCollection {
         let result = run.carryOut(with: &editor)
         guard let version, editor.hasChanged || run.head.code == .apply && result.status == .done else {
             location?.entry.noteUse()
-            // A trial has moved records about.
+            // A trial is rolled back, but may have moved records, so the header has to be saved.
             if hasExpired || isInPlace && run.head.code == .trial, let held = location?.entry.metadata {
                 try store(&editor.body, held.version, held.expiry, in: &shard)
             }
@@ -84,7 +84,7 @@ struct HeldCollection {
             return false
         }
         shard.table.recallCopies(of: entry)
-        // Observers tell events apart by their versions, and that of the hash stays.
+        // Observers tell events apart by version, but the hash keeps its version, so the event gets one derived from the expiry.
         let stamp = HybridTimestamp(wall: WallTime(milliseconds: expiry), counter: 0)
         let version = Version(timestamp: stamp, origin: OriginTag(rawValue: UInt32(body.count)))
         key.withSpan { [observer = shard.table.observer, isEmptied = body.count == 0] key in
@@ -109,7 +109,7 @@ struct HeldCollection {
         body.header.journal.append(effects, from: base, to: version, in: body.memory)
     }
 
-    /// What an operation works on: the live collection, what is remembered of an emptied one, or a new one.
+    /// The collection that an operation works on: the live one, the removal records of an emptied one, or a new one.
     @inline(__always)
     private func body(for head: OperationHead, stamp: UInt64, in shard: inout Shard) -> CollectionBody {
         guard head.code != .replace, let entry = location?.entry, entry.collectionKind == head.kind,
@@ -118,7 +118,7 @@ struct HeldCollection {
         return body
     }
 
-    /// Drops what a write outdates; emptying and refilling copy a collection, so then it keeps fewer removals.
+    /// Clears the inherited expiry and prunes removal records; a refilled collection keeps fewer, because refilling copies it.
     @inline(__always)
     private func concludeWrite(to body: inout CollectionBody, in shard: inout Shard) {
         body.header.inheritedExpiry = InheritedExpiry()
@@ -139,7 +139,7 @@ struct HeldCollection {
         if body.header.removalCount > 0, body.byteCount > limit(in: shard) { body.forgetRemovals(upTo: .max) }
     }
 
-    /// Forgets the removals up to a packed stamp and gives their memory back; what the collection shows, and its version, stay.
+    /// Drops the removal records up to a packed timestamp and frees their memory; the elements and the version do not change.
     func forgetRemovals(upTo stamp: UInt64, in shard: inout Shard) throws(StoreError) {
         guard let entry = location?.entry, var body = entry.collectionBody() else { return }
         let (metadata, count) = (entry.metadata, body.header.removalCount)
@@ -148,7 +148,7 @@ struct HeldCollection {
         try storeAnew(&body, metadata.version, metadata.expiry, in: &shard)
     }
 
-    /// Has the sweep come back for the removals of an entry.
+    /// Marks the entry's page for the ``RemovalSweep``.
     @inline(never)
     private func noteRemovals(at location: HashIndex.Location?, in shard: inout Shard) {
         guard let location else { return }
@@ -156,7 +156,7 @@ struct HeldCollection {
         shard.table.shared.horizon.noteRemovals()
     }
 
-    /// Nothing that the key held before comes back into a new collection, not even at an owner that has yet to hear of a flush.
+    /// The floor of a new collection, which keeps the key's earlier elements out, even at an owner that has not received a flush yet.
     ///
     /// The shard is `inout` here and above because borrowing it for a call that is not inlined copies all of it.
     @inline(never)
@@ -205,7 +205,7 @@ struct HeldCollection {
         return join.version == metadata.version ? .applied : .joined
     }
 
-    /// Whether the collection was made from an earlier version; `nil` when its journal does not tell.
+    /// Whether the collection descends from the version `earlier`; `nil` if its journal does not reach back that far.
     private func descends(from earlier: Version) -> Bool? {
         guard let entry = location?.entry, let body = entry.collectionBody() else { return nil }
         return body.header.journal.leads(from: earlier, to: entry.version, in: body.memory)
@@ -225,7 +225,7 @@ struct HeldCollection {
         } else {
             join.mergeStamp(into: &body)
         }
-        // Dropping a mere removal has changed the pages, too.
+        // Even dropping a removal record changes the pages, so a collection that was edited in place is always saved.
         if join.hasChanged || isInPlace {
             prune(&body, in: &shard)
             try store(&body, join.version, join.expiry, in: &shard)
@@ -253,7 +253,7 @@ struct HeldCollection {
             note(change.effects, from: version, to: change.version, in: &editor.body)
             (version, offset) = (change.version, offset + change.byteCount)
         }
-        // Whoever hears of the error drops the entry, which has changed in part.
+        // The entry may be partly changed here; `ShardedStore.merge` evicts it when it catches the error.
         guard version == metadata.version, offset == changes.count else {
             throw .corruptCompression(claimedByteCount: changes.count)
         }
@@ -301,7 +301,7 @@ struct HeldCollection {
             ? EntryMetadata(version: version, expiry: expiry, encoding: .collection(kind))
             : .tombstone(version: version, emptying: kind.mergesElements ? kind : nil)
         let (limit, spare) = (limit(in: shard), shard.table.settings.maximumEntryByteCount)
-        // Only a merge can exceed the limit; what no message could carry must not be kept.
+        // Only a merge can exceed the limit. A collection that is too large to be replicated must not be kept.
         var failure: StoreError? = .valueTooLarge(byteCount: body.byteCount, maximumByteCount: limit)
         if body.header.elements.byteCount <= shard.table.settings.maximumValueByteCount - 64 {
             failure = body.withStoredForm(hasJournal: hasJournal, limit: spare - spare / 8) { bytes in

@@ -10,7 +10,7 @@ struct PageFieldExpiries {
         times[number] = min(times[number], expiry)
     }
 
-    /// An entry has moved from one page to another.
+    /// Passes the source page's time on to the target page, after an entry has moved between them.
     mutating func noteMove(from source: Int, to target: Int) {
         if source < times.count { note(times[source], onPage: target) }
     }

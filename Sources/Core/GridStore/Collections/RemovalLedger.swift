@@ -2,7 +2,7 @@ import GridDeterminism
 import GridIdentity
 private import Synchronization
 
-/// Where collections have many removal records, so that a store which cannot evict drops those before it has to refuse a write.
+/// Tracks the shards with many removal records, so that a store that cannot evict drops those before it has to refuse a write.
 ///
 /// All shards of a store share it.
 final class RemovalLedger: Sendable {

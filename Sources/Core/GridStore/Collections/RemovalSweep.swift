@@ -2,7 +2,7 @@ private import GridCollections
 import GridDeterminism
 import GridIdentity
 
-/// Takes the removal records that nobody needs any more out of collections, which need not be written again for that.
+/// Drops the removal records that no owner needs any more, without waiting for the next write to their collections.
 ///
 /// It looks only at pages on which a write has left a collection with many of them.
 struct RemovalSweep {
@@ -19,7 +19,7 @@ struct RemovalSweep {
         shard.table.releaseMemory()
     }
 
-    /// Goes on until the result counts `budget` entries; returns `true` at the end of the shard.
+    /// Continues until `result` counts `budget` entries; returns `true` at the end of the shard.
     mutating func sweep(_ shard: inout Shard, budget: Int, at now: WallTime, result: inout SweepResult)
         -> Bool
     {
@@ -29,7 +29,7 @@ struct RemovalSweep {
         while let number = shard.table.arena.firstPage(from: pageNumber, where: { $0.removals < stamp }) {
             guard result.visitedCount < budget else { return false }
             pageNumber = number + 1
-            // Storing one collection anew may move the others.
+            // Copies the keys first, because storing one collection again may move the others.
             for (key, fingerprint) in takeKeys(ofPage: number, &shard.table, at: now, result: &result) {
                 let bound =
                     KeySpace(of: key.span) == fullSpace
@@ -55,7 +55,7 @@ struct RemovalSweep {
                 continue
             }
             result.visitedCount += body.count + body.header.removalCount
-            // The key stays in place while it is copied.
+            // Safe because the key stays in place while it is copied.
             keys.append(([UInt8](copying: unsafe entry.keyBytes.span), table.fingerprint(of: entry)))
         }
         return keys

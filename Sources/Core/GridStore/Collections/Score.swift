@@ -7,7 +7,7 @@ package struct Score: Hashable, Sendable {
     /// - Precondition: the number is not NaN.
     package init(_ number: Double) {
         precondition(!number.isNaN, "a score is not a number")
-        // There is one zero.
+        // Normalises −0 to 0.
         let bits = (number == 0 ? 0 : number).bitPattern
         rank = bits >> 63 == 0 ? bits | 1 << 63 : ~bits
     }

@@ -22,15 +22,15 @@ private import Synchronization
 
 /// Compresses small values by what they have in common with others, such as the names of fields.
 ///
-/// The dictionary is a sample of the first values, and never changes once it is full. It stays within its store: what refers to it is
-/// expanded before it leaves, so members need not agree on a dictionary.
+/// The dictionary is a sample of the first values, and never changes once it is full. It is local to its store: values that refer to
+/// it are decompressed before they are sent, so members need not agree on a dictionary.
 ///
 /// Training a dictionary with Zstandard would add a dependency for little gain. The sampled bytes stay in memory after their
 /// keys are deleted, and the stored size of an entry reveals how much its value resembles the samples.
 @safe final class DictionaryCompressor: Sendable {
-    /// Shorter values cannot save a granule, and longer ones repeat themselves.
+    /// Shorter values cannot save a granule, and longer ones compress well without a dictionary.
     static var valueByteCounts: Range<Int> { 32..<1_024 }
-    /// One of so many values is taken, because neighbours are more alike than others.
+    /// One in this many values is sampled, because consecutive values are more alike than others.
     private static let sampleDistance = 16
 
     let dictionary: LZ4Dictionary
@@ -47,7 +47,7 @@ private import Synchronization
     }
 
     deinit {
-        // Both were allocated above.
+        // Safe because `init` allocated both.
         unsafe dictionary.start?.deallocate()
         unsafe LZ4_freeStream(UnsafeMutablePointer(bitPattern: stateAddress))
     }
@@ -60,7 +60,7 @@ private import Synchronization
             unsafe learn(from: value)
             return 0
         }
-        // LZ4 keeps to both counts.
+        // Safe because LZ4 stays within both counts.
         return unsafe grid_compress_after(
             UnsafePointer(bitPattern: stateAddress), value.baseAddress, target.baseAddress,
             Int32(value.count), Int32(target.count))
@@ -71,7 +71,7 @@ private import Synchronization
             training.valueCount += 1
             let byteCount = min(value.count, LZ4Dictionary.capacity - training.byteCount)
             guard training.valueCount.isMultiple(of: Self.sampleDistance), byteCount > 0 else { return }
-            // There is room for so many.
+            // Safe because `byteCount` is at most the dictionary's remaining capacity.
             unsafe UnsafeMutableRawBufferPointer(
                 start: dictionary.start?.advanced(by: training.byteCount), count: byteCount
             ).copyBytes(from: value.prefix(byteCount))

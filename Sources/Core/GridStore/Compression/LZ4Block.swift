@@ -16,7 +16,7 @@ struct ValueCompressor: Sendable {
         dictionary = small?.dictionary ?? .none
     }
 
-    /// Whether a value is long enough.
+    /// Whether a value of this length is a candidate for compression.
     @inline(__always)
     func isWorthTrying(byteCount: Int) -> Bool {
         byteCount >= thresholdInBytes || dictionary.covers(byteCount: byteCount)
@@ -55,7 +55,7 @@ struct ValueCompressor: Sendable {
                 if dictionary.covers(byteCount: source.count), let small {
                     return unsafe small.compress(UnsafeRawBufferPointer(source), into: target)
                 }
-                // LZ4 reads `source.count` bytes and writes at most `capacity`; zero means they did not suffice.
+                // Safe because LZ4 reads `source.count` bytes and writes at most `capacity`; it returns zero if the block does not fit.
                 return unsafe LZ4_compress_default(
                     source.baseAddress, target.baseAddress, Int32(source.count), Int32(capacity))
             }
@@ -78,7 +78,7 @@ func withExpandedLZ4<R, E: Error>(
     return unsafe try withUnsafeTemporaryAllocation(of: UInt8.self, capacity: uncompressedByteCount) {
         (target) throws(E) -> R in
         let byteCount = unsafe block.withUnsafeBufferPointer { source in
-            // The safe variant checks every read and write against the two counts.
+            // Safe because this variant of LZ4 checks every read and write against the two counts.
             unsafe LZ4_decompress_safe_usingDict(
                 source.baseAddress, target.baseAddress, Int32(source.count), Int32(uncompressedByteCount),
                 dictionary.start, dictionary.byteCount)
@@ -95,7 +95,7 @@ func withExpandedLZ4<R, E: Error>(
 ) -> Int {
     guard let source = block.baseAddress, let start = target.baseAddress, !target.isEmpty else { return 0 }
     let capacity = Int32(clamping: target.count)
-    // Reads and writes are checked against the counts; a negative result means that the block is not sound.
+    // Safe because LZ4 checks reads and writes against the counts; a negative result means that the block is corrupt.
     return Int(
         unsafe LZ4_decompress_safe_partial_usingDict(
             source, start, Int32(block.count), capacity, capacity, dictionary.start, dictionary.byteCount))

@@ -2,11 +2,11 @@ private import CLZ4
 
 /// Blocks of LZ4 for bytes outside of the store.
 package enum LZ4Bytes {
-    /// `nil` when that does not save a sixteenth.
+    /// Compresses `bytes`; returns `nil` if that does not save a sixteenth.
     package static func compress(_ bytes: [UInt8]) -> [UInt8]? {
         let capacity = bytes.count - bytes.count / 16 - 1
         guard capacity > 0, bytes.count <= Int(LZ4_MAX_INPUT_SIZE) else { return nil }
-        // The library checks both counts, and returns zero when the block does not fit.
+        // Safe because LZ4 checks both counts; it returns zero if the block does not fit.
         let block = unsafe [UInt8](unsafeUninitializedCapacity: capacity) { target, count in
             count = unsafe bytes.withUnsafeBytes { source in
                 Int(
@@ -17,13 +17,13 @@ package enum LZ4Bytes {
         return block.isEmpty ? nil : block
     }
 
-    /// `nil` unless the block stands for exactly so many bytes.
+    /// Decompresses `block`; returns `nil` unless the result has exactly `byteCount` bytes.
     package static func expand(_ block: Span<UInt8>, toByteCount byteCount: Int) -> [UInt8]? {
         // No block stands for more than 255 times its length.
         guard byteCount > 0, byteCount <= Int(LZ4_MAX_INPUT_SIZE), block.count <= byteCount,
             byteCount / 256 < block.count
         else { return nil }
-        // The safe variant checks every read and write against the two counts.
+        // Safe because this variant of LZ4 checks every read and write against the two counts.
         let bytes = unsafe [UInt8](unsafeUninitializedCapacity: byteCount) { target, count in
             count = unsafe block.withUnsafeBytes { source in
                 max(

@@ -6,7 +6,7 @@ package struct KeyCensus {
 
     package init(of store: ShardedStore) { self.store = store }
 
-    /// How many values of a key space have an expiry; too many between a flush and its sweep, but no more than it has.
+    /// How many values of a key space have an expiry; an overestimate between a flush and its sweep, capped at the key space's size.
     package func expiringCount(of space: KeySpace) -> Int {
         let count = store.shards.reduce(0) { sum, shard in
             sum + shard.withLock { $0.table.sums.expiring[space] }

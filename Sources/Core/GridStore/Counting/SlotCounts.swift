@@ -2,8 +2,8 @@ import GridIdentity
 
 /// How many values of key space 0 each slot of a shard has.
 ///
-/// Every key is counted when it comes and goes, and what is no such value is counted against that. So a write that replaces a plain
-/// value by another pays nothing.
+/// Every key is counted when it is inserted or removed, and tombstones and values of other key spaces are subtracted again. So a
+/// write that replaces one plain value with another updates no count.
 struct SlotCounts {
     private var counts: [Int32]
     /// How many of them are flushed and have not been swept; empty when none is.
@@ -20,7 +20,7 @@ struct SlotCounts {
         counts[Int(index) &>> shardBitCount] &+= Int32(truncatingIfNeeded: sign)
     }
 
-    /// All values count as flushed until the sweep knows better, as they do in the ``FenceLedger``.
+    /// Counts all current values as flushed until the sweep has finished, as the ``FenceLedger`` does.
     mutating func beginFlush() { flushedCounts = counts }
 
     mutating func noteSwept(inSlot index: UInt16) {

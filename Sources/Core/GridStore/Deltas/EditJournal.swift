@@ -40,7 +40,7 @@ struct EditJournal {
         }
     }
 
-    /// The ranges that differ between `version` and `base`, or the returned version before that; `nil` unless one member made all those edits.
+    /// The ranges edited between `version` and `base`, or the returned earlier base; `nil` unless all are recorded and by one member.
     ///
     /// - Complexity: O(records since `base`).
     func edits(ofKey key: KeyFingerprint, from base: Version, to version: Version) -> (

@@ -2,7 +2,7 @@ package import GridVersioning
 
 /// How a large string differs from an earlier version of itself, so that only the difference has to travel.
 ///
-/// The changes in between were decided by one member, one upon the other. So the delta applies to each of their results, too.
+/// One member made all the changes in between, in sequence. So the delta also applies to each intermediate version.
 package struct ValueDelta: Hashable, Sendable {
     /// A shorter value travels as a whole.
     package static var minimumByteCount: Int { 1_024 }
@@ -19,7 +19,7 @@ package struct ValueDelta: Hashable, Sendable {
         (self.base, self.metadata, self.pieces) = (base, metadata, pieces)
     }
 
-    /// No change at all: an owner that is behind `metadata` refuses it.
+    /// An empty delta that only announces a version; it does not apply at an owner that is behind `metadata`.
     package init(offering metadata: EntryMetadata) {
         self.init(
             base: metadata.version,
@@ -43,7 +43,7 @@ package struct ValueDelta: Hashable, Sendable {
             let ranges = ValuePiece.joining(edits.ranges, gap: isScattered ? Self.pieceOverhead : .max)
             guard ranges.reduce(0, { $0 + $1.count + Self.pieceOverhead }) <= entry.uncompressedByteCount / 2
             else { return }
-            // The lock keeps the bytes in place.
+            // Safe because the lock keeps the bytes in place.
             let stored = unsafe entry.storedBytes
             let pieces = ValuePiece.copying(ranges, of: unsafe stored.span)
             delta = ValueDelta(

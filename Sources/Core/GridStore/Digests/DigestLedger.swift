@@ -4,12 +4,12 @@ import GridIdentity
 
 /// The sums over the versions that a shard holds, one for each slot and period in which versions end.
 ///
-/// A version is added when it is written and subtracted when it goes, so two stores that hold the same versions have
-/// the same sums, whatever happened before. Nothing is kept, and a write pays for one comparison, until somebody asks
-/// for digests: a node that is alone never does.
+/// A version's hash is added when it is written and subtracted when it is removed, so two stores that hold the same versions have the
+/// same sums, whatever their history. Until digests are first requested, which never happens on a standalone node, no sums are kept,
+/// and a write pays for one comparison.
 ///
-/// Sums are found by open addressing; a sum that has come back to zero stands for nothing and is dropped when the table
-/// is made anew. There are at most ten periods for each order of magnitude of the lives of a slot's versions.
+/// Sums are found by open addressing; a sum that has returned to zero is dropped when the table is rebuilt. A slot has at most ten
+/// periods for each order of magnitude of its entries' TTLs.
 struct DigestLedger {
     private struct Sum: BitwiseCopyable {
         /// Slot and period; zero marks a free place.
@@ -21,14 +21,14 @@ struct DigestLedger {
     private static let smallestCapacity = 64
 
     private(set) var isKept = false
-    /// The entries are in the sums whose references are below this; references ascend with their pages.
+    /// The sums include the entries whose references are below this value; references ascend with their pages.
     private var coveredBelow: UInt64 = 0
     private var nextPageNumber = 0
     private var sums: [Sum] = []
     private var usedCount = 0
     /// For each slot of the shard the greatest stamp that was evicted from it, packed; zero if none was.
     private var evictedStamps: [UInt64] = []
-    /// Whether any of them is not zero, or was.
+    /// Whether any of `evictedStamps` is or was nonzero.
     private var hasEvicted = false
     private let shardBitCount: Int
 
@@ -68,7 +68,7 @@ struct DigestLedger {
 
     /// Begins to keep sums; what is held already comes with ``addPages(of:budget:)``.
     ///
-    /// `evictedStamp`: no later one has been evicted so far, or zero when nothing has.
+    /// `evictedStamp`: an upper bound on the timestamps evicted so far, or zero if nothing was evicted.
     mutating func begin(evictedStamp: UInt64) {
         precondition(!isKept, "the digests of a shard begin twice")
         isKept = true
@@ -94,13 +94,13 @@ struct DigestLedger {
         sums[position].value &+= sign > 0 ? hash : 0 &- hash
     }
 
-    /// Asks for the memory of the sum that a value is about to be added to.
+    /// Prefetches the sum that a value is about to be added to.
     @inline(__always)
     func prefetch(slotIndex: UInt16, stampedAt wall: WallTime, expiry: WallTime?) {
         guard isKept else { return }
         let period = DigestPeriod(stampedAt: wall.milliseconds, endingAt: expiry?.milliseconds)
         let position = home(of: Self.key(slotIndex, period))
-        // Only asked for, not read.
+        // Safe because a prefetch does not access the memory.
         unsafe sums.withUnsafeBufferPointer { unsafe grid_prefetch($0.baseAddress?.advanced(by: position)) }
     }
 
@@ -144,7 +144,7 @@ struct DigestLedger {
         for sum in kept { sums[place(of: sum.key)] = sum }
     }
 
-    /// Adds the sums of what lasts beyond `cutoff` to those of its slots.
+    /// Adds the sums of the periods that begin after `cutoff` to the digests of their slots.
     func addSums(asOf cutoff: WallTime, to digests: inout [UInt64]) {
         for sum in sums where sum.value != 0 {
             let period = DigestPeriod(rawValue: sum.key & (1 << Self.slotShift - 1))

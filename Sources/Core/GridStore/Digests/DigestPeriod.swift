@@ -7,17 +7,17 @@ import GridVersioning
 /// comparison without looking at any of them. A period lasts between an eighth and a quarter of the life of its values, so
 /// they are compared for most of it, and few periods exist at a time.
 ///
-/// What is over has a period of its own, tombstones above all: nodes forget it, each at its own time.
+/// Tombstones and values that were written already expired have a period of their own, because each node drops them at a different time.
 struct DigestPeriod: Hashable, BitwiseCopyable {
     /// The binary logarithm of the period's length in milliseconds, in the upper six bits, then its number.
     ///
     /// Never zero.
     let rawValue: UInt64
 
-    /// The period of what never ends.
+    /// The period of values without an expiry.
     static let never = DigestPeriod(rawValue: 63 << numberBitCount)
 
-    /// The period of what is over: the first millisecond of all.
+    /// The period of tombstones and of values that were written already expired; it lies at the beginning of time.
     static let over = DigestPeriod(rawValue: 1)
 
     private static let numberBitCount: UInt64 = 44
@@ -36,7 +36,7 @@ struct DigestPeriod: Hashable, BitwiseCopyable {
             endingAt: entry.isTombstone ? 0 : entry.expires ? entry.endMilliseconds : nil)
     }
 
-    /// The same for times in milliseconds.
+    /// The period of a value that was written at `wall` and ends at `expiry`, both in milliseconds.
     @inline(__always)
     init(stampedAt wall: UInt64, endingAt expiry: UInt64?) {
         guard let expiry, expiry > wall else {

@@ -3,14 +3,14 @@ import GridVersioning
 
 /// What a shard remembers of entries that are gone, for comparisons with other owners.
 extension EntryTable {
-    /// Remembers that an entry went before its time.
+    /// Raises the eviction stamps of the shard and the slot to an evicted entry's timestamp, unless the entry was due to be dropped anyway.
     mutating func noteEviction(of entry: Entry, at now: WallTime) {
         if !entry.isKept(at: now), shared.horizon.isPastGrace(entry.version, at: now) { return }
         directory.noteEviction(of: entry.timestamp)
         digests.noteEviction(of: entry.timestamp, slotIndex: entry.slotIndex)
     }
 
-    /// Remembers that there was no room for an entry: it counts as evicted, or peers would send it for ever.
+    /// Records an entry that was refused for lack of room as evicted, or peers would resend it forever.
     mutating func noteRefusal(of version: Version, slotIndex: UInt16) {
         directory.noteEviction(of: version.timestamp.packed)
         digests.noteEviction(of: version.timestamp.packed, slotIndex: slotIndex)
@@ -24,7 +24,7 @@ extension EntryTable {
             && directory.find(key, fingerprint) == nil
     }
 
-    /// Whether the entry is to be named in a comparison as of `cutoff`: no node may have forgotten it before.
+    /// Whether anti-entropy lists the entry: at `cutoff` it is still unexpired, or is too recent for any node to drop its tombstone.
     func isRemembered(_ entry: Entry, at cutoff: WallTime) -> Bool {
         entry.isKept(at: cutoff) || !shared.horizon.isPastGrace(entry.version, at: cutoff)
             || PlantedDefect.digestOfExpired.isPlanted
@@ -34,7 +34,7 @@ extension EntryTable {
 extension Entry {
     @inline(__always)
     var keyVersion: KeyVersion {
-        // The key is read before anything moves.
+        // Safe because the entry stays in place while its key is hashed, and `KeyVersion` does not keep the span.
         KeyVersion(version, ofKey: unsafe keyBytes.span)
     }
 }

@@ -8,11 +8,11 @@ package import GridVersioning
 package struct KeyVersion: Hashable, Comparable, Sendable {
     /// The packed ``HybridTimestamp``.
     package let timestamp: UInt64
-    /// A hash of the key's bytes that everybody can compute.
+    /// An unseeded hash of the key's bytes, which is the same on every node.
     package let keyHash: UInt32
     /// The upper half of the ``OriginTag``.
     ///
-    /// Origins of one key and stamp are hardly ever told apart by the lower half alone.
+    /// Two origins with the same key and timestamp hardly ever differ in the lower half alone.
     package let origin: UInt16
 
     package init(timestamp: UInt64, keyHash: UInt32, origin: UInt16) {
@@ -49,7 +49,7 @@ package struct KeyVersion: Hashable, Comparable, Sendable {
             var state = UInt64(truncatingIfNeeded: bytes.count) &* multiplier
             var offset = 0
             while offset + 8 <= bytes.count {
-                // Eight bytes are left at `offset`.
+                // Safe because eight bytes are left at `offset`.
                 let word = UInt64(
                     littleEndian: unsafe bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
                 state = (state ^ word) &* multiplier

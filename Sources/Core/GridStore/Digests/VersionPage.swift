@@ -14,9 +14,9 @@ package struct VersionPage: Hashable, Sendable {
 
     /// A page ends with the bucket of the index in which it reaches this many keys.
     package static let keyCount = 2_048
-    /// The same for the bytes of its keys.
+    /// A page also ends once its keys have this many bytes.
     private static let keyByteCount = 64 << 10
-    /// The same for steps of the scan that find nothing of the slot.
+    /// A page also ends after this many scan steps that find no entry of the slot.
     private static let emptyStepCount = 256
 
     package private(set) var items: [Item] = []
@@ -40,7 +40,7 @@ package struct VersionPage: Hashable, Sendable {
                     guard entry.slotIndex == slot.index, shard.table.isRemembered(entry, at: cutoff) else {
                         return true
                     }
-                    // The key stays in place while the shard is locked.
+                    // Safe because the key stays in place while the shard is locked.
                     let key = [UInt8](copying: unsafe entry.keyBytes.span)
                     items.append(Item(key: key, version: entry.version))
                     byteCount += key.count

@@ -11,42 +11,42 @@ import Synchronization
 ///          8      8   expiry in milliseconds (upper 48 bits, all ones: never), key length (lower 16)
 ///         16      4   origin
 ///         20      4   stored value length
-///         24      1   flags: tombstone, compressed, labelled, void; in the upper three bits the kind of a collection
-///         25      1   marks, which change while others read
+///         24      1   flags: tombstone, compressed, labelled, void (label but no value); the collection kind in the upper three bits
+///         25      1   marks, which change during concurrent reads
 ///         26      2   slot
 ///         28      k   key
 ///       28+k      4   uncompressed length, only when compressed or labelled
 ///                 v   value as stored, behind its label if it has one
 ///
-/// Nothing but the marks changes while the index refers to the entry, unless it is a collection: of that, only the key and the flags
-/// may be read without the lock. A free place keeps the number of the next free one in
-/// its first two bytes. Integers are in machine order, which is little-endian.
+/// While the index refers to the entry, only its marks change. A collection is the exception: it changes in place, so only its key
+/// and flags may be read without the lock. A free place (see ``EntryArena``) stores the number of the next free place in its first
+/// two bytes. Integers are in machine order, which is little-endian.
 @safe struct Entry {
     static let headerByteCount = 28
     /// From this size on it costs less to wait for readers and change an entry in place than to copy it.
     static let largeByteCount = 64 << 10
 
-    /// What a shard notes about an entry.
+    /// The status bits of an entry, most of which serve eviction.
     struct Marks: OptionSet {
         let rawValue: UInt8
 
         /// The index refers to the entry.
         static let held = Marks(rawValue: 1)
-        /// The entry was used since the eviction came by.
+        /// The reference bit: the entry was used since the CLOCK hand last passed it.
         static let used = Marks(rawValue: 2)
         /// The entry is on probation, see ``Probation``.
         static let newcomer = Marks(rawValue: 4)
         /// The entry was written on a condition, as locks are; see ``Reprieves``.
         static let claimed = Marks(rawValue: 8)
-        /// Two bits that count its reprieves since it was last used.
+        /// Two bits that count how often eviction has skipped the entry since its last use.
         static let reprieves = Marks(rawValue: 48)
-        /// The entry is a newcomer for which the queue has had no room.
+        /// The entry is on probation, but the full probation queue has dropped it.
         static let unqueued = Marks(rawValue: 64)
     }
 
     private static let tombstoneFlag: UInt8 = 2
     private static let compressedFlag: UInt8 = 4
-    /// Comes with the flag above, whether or not the value behind the label is compressed.
+    /// Always set together with `compressedFlag`, whether or not the value after the label is compressed.
     private static let labelledFlag: UInt8 = 8
     private static let voidFlag: UInt8 = 16
     private static let kindShift: UInt8 = 5
@@ -62,7 +62,7 @@ import Synchronization
         unsafe self.base = unsafe base
     }
 
-    /// What lies so many bytes further on, which must be a place of the same page.
+    /// The entry `byteCount` bytes further on, which must be at a place of the same page.
     @inline(__always)
     func advanced(by byteCount: Int) -> Entry { unsafe Entry(at: base + byteCount) }
 
@@ -93,12 +93,12 @@ import Synchronization
         @inline(__always) get { isLabelled ? label.byteCount : 0 }
     }
 
-    /// Only of an entry that has one, which was checked before it was stored.
+    /// The entry's ``EntryLabel``, which was validated before it was stored; the entry must have one.
     var label: StoredLabel {
         @inline(__always) get { unsafe StoredLabel(base + (Self.headerByteCount &+ keyByteCount &+ 4)) }
     }
 
-    /// Whether a value follows the label as it was written.
+    /// Whether the entry has a label followed by an uncompressed value.
     var isLabelledRawValue: Bool {
         @inline(__always) get { isLabelled && storedByteCount &- label.byteCount == label.valueByteCount }
     }
@@ -116,38 +116,38 @@ import Synchronization
         }
     }
 
-    /// Asks for the beginning of the entry, before it is needed.
+    /// Prefetches the entry's first cache line.
     @inline(__always)
     func prefetch() { unsafe grid_prefetch(base) }
 
-    /// Asks for what follows the first cache line, which is all of a small entry; how long it is, nobody knows yet.
+    /// Prefetches the next two cache lines, which complete a small entry; the entry's length is not known yet.
     @inline(__always)
     func prefetchRest() {
-        // Only asked for, not read: it does not matter where the place ends.
+        // Safe because a prefetch does not access memory, so it may go beyond the end of the place.
         unsafe grid_prefetch(base + 64)
         unsafe grid_prefetch(base + 128)
     }
 
-    /// Asks for all of a small entry.
+    /// Prefetches all of a small entry.
     @inline(__always)
     func prefetchAll() {
         prefetch()
         prefetchRest()
     }
 
-    /// Sets marks, whatever readers do meanwhile.
+    /// Sets marks atomically, because readers may set marks concurrently.
     func add(_ marks: Marks) { unsafe markByte.pointee.bitwiseOr(marks.rawValue, ordering: .relaxed) }
 
-    /// Takes marks away, whatever readers do meanwhile.
+    /// Clears marks atomically, because readers may set marks concurrently.
     func remove(_ marks: Marks) { unsafe markByte.pointee.bitwiseAnd(~marks.rawValue, ordering: .relaxed) }
 
-    /// Notes that the entry is in use; a popular one is only looked at.
+    /// Sets the reference bit unless it is set already, so that reads of a hot entry do not write to memory.
     @inline(__always)
     func noteUse() {
         if !marks.contains(.used) { add(.used) }
     }
 
-    /// Takes the mark of use away; the reprieves count from that use.
+    /// Clears the reference bit if it is set, and then also resets the count of reprieves.
     func forgetUse() { if marks.contains(.used) { remove([.used, .reprieves]) } }
 
     var reprieveCount: UInt8 { marks.intersection(.reprieves).rawValue >> 4 }
@@ -173,7 +173,7 @@ import Synchronization
     /// The size of the value when it is not compressed.
     var uncompressedByteCount: Int {
         guard isCompressed else { return storedByteCount }
-        // A compressed entry has four bytes of length behind its key.
+        // Safe because a compressed entry has a four-byte length after its key.
         return Int(
             unsafe base.loadUnaligned(fromByteOffset: Self.headerByteCount + keyByteCount, as: UInt32.self))
     }
@@ -204,14 +204,14 @@ import Synchronization
 
     func hasExpiry(_ expiry: WallTime?) -> Bool { expiryMilliseconds == expiry?.milliseconds ?? Self.never }
 
-    /// Whether the entry is a value that ends by itself.
+    /// Whether the entry has an expiry.
     var expires: Bool { @inline(__always) get { expiryMilliseconds != Self.never } }
 
-    /// The millisecond from which on an entry that expires is of no use: its expiry, unless its label keeps it.
+    /// The millisecond at which an expiring entry may be removed: its expiry, or later if its label retains it.
     var endMilliseconds: UInt64 {
         @inline(__always) get {
             guard _slowPath(isLabelled) else { return expiryMilliseconds }
-            // The label is read before anything moves.
+            // Safe because the entry stays in place while the label is read.
             return EntryLabel.end(of: unsafe storedBytes.span, expiringAt: expiryMilliseconds)
         }
     }
@@ -223,10 +223,10 @@ import Synchronization
     /// Whether the entry is a value that has not expired, or is kept by its label.
     func isKept(at now: WallTime) -> Bool { isLabelled ? !isExpired(at: now) : isLive(at: now) }
 
-    /// Whether a load of the entry is under way.
+    /// Whether a loader holds an unexpired lease on the entry.
     @inline(__always)
     func isLeased(at now: WallTime) -> Bool {
-        // The label is read before anything moves.
+        // Safe because the entry stays in place while the label is read.
         isLabelled && EntryLabel.hasLease(unsafe storedBytes.span, at: now)
     }
 
@@ -234,7 +234,7 @@ import Synchronization
     @inline(__always)
     func isLive(at now: WallTime) -> Bool { !isTombstone && !hasExpired { $0 <= now } }
 
-    /// Whether the entry is not to be served any more; `hasPassed` is asked only about one that expires.
+    /// Whether the entry's expiry has passed; calls `hasPassed` only if the entry has an expiry.
     @inline(__always)
     func hasExpired(_ hasPassed: (WallTime) -> Bool) -> Bool {
         expires && hasPassed(WallTime(milliseconds: expiryMilliseconds))
@@ -250,7 +250,7 @@ import Synchronization
     }
 
     var keySpace: KeySpace {
-        // The key is read before anything moves.
+        // Safe because the entry stays in place while the key is read.
         @inline(__always) get { KeySpace(of: unsafe keyBytes.span) }
     }
 
@@ -266,13 +266,13 @@ import Synchronization
     @inline(__always)
     func hasKey(_ key: Span<UInt8>) -> Bool {
         guard key.count == keyByteCount else { return false }
-        // Both hold `key.count` bytes.
+        // Safe because both buffers hold `key.count` bytes.
         return unsafe key.withUnsafeBytes { bytes in
             unsafe grid_same_bytes(base + Self.headerByteCount, bytes.baseAddress, keyByteCount)
         }
     }
 
-    /// Fills a place that is large enough.
+    /// Writes an entry into this place, which must be large enough.
     @inline(__always)
     func write(
         key: Span<UInt8>, slotIndex: UInt16, metadata: EntryMetadata, stored: Span<UInt8>, marks: Marks
@@ -281,7 +281,7 @@ import Synchronization
         if metadata.isTombstone { flags |= Self.tombstoneFlag }
         if metadata.encoding.hasLength { flags |= Self.compressedFlag }
         if let kind = metadata.collectionKind { flags |= kind.rawValue << Self.kindShift }
-        // The caller allocated `byteCount(keyByteCount:storedByteCount:encoding:)` bytes.
+        // Safe because the caller allocated `byteCount(keyByteCount:storedByteCount:encoding:)` bytes.
         unsafe base.storeBytes(of: UInt32(stored.count), toByteOffset: 20, as: UInt32.self)
         unsafe base.storeBytes(of: flags, toByteOffset: 24, as: UInt8.self)
         unsafe base.storeBytes(of: slotIndex, toByteOffset: 26, as: UInt16.self)
@@ -300,7 +300,7 @@ import Synchronization
         if _slowPath(metadata.isLabelled) { finishLabel(isVoid: metadata.isVoid) }
     }
 
-    /// Flags a label that was just written, and gives it a basis if it has none.
+    /// Sets the flags of a newly written label, and replaces a zero basis with the entry's timestamp.
     @inline(never)
     private func finishLabel(isVoid: Bool) {
         unsafe base.storeBytes(
@@ -321,7 +321,7 @@ import Synchronization
         writeVersion(version, expiry: expiry, keyByteCount: keyByteCount)
     }
 
-    /// The same for a collection, whose key length others may read meanwhile.
+    /// Sets a collection's version and expiry without rewriting the key length, which lock-free readers may be reading.
     func restamp(_ version: Version, expiry: WallTime?) {
         let milliseconds = expiry?.milliseconds ?? Self.never
         unsafe base.storeBytes(of: version.timestamp.packed, as: UInt64.self)
@@ -331,10 +331,10 @@ import Synchronization
         unsafe base.storeBytes(of: version.origin.rawValue, toByteOffset: 16, as: UInt32.self)
     }
 
-    /// Puts bytes over a raw value from `offset` on, with zeros in a gap; the place must be large enough.
+    /// Overwrites a raw value from `offset` on, and fills any gap with zeros; the place must be large enough.
     func splice(_ bytes: Span<UInt8>, at offset: Int) {
         let count = storedByteCount
-        // The caller has compared the new length with the place.
+        // Safe because the caller has checked that the new length fits the place.
         unsafe (base + valueOffset + count).initializeMemory(
             as: UInt8.self, repeating: 0, count: max(0, offset - count))
         unsafe copy(bytes, toByteOffset: valueOffset + offset)
@@ -344,7 +344,7 @@ import Synchronization
 
     /// Copies the entry to another place of the same size, where it has only the given marks.
     func copy(to other: Entry, marks: Marks) {
-        // The places are distinct and both at least `byteCount` long. Readers may change the marks meanwhile.
+        // Safe because the places are distinct and at least `byteCount` long. The marks are skipped, because readers may change them.
         unsafe other.base.copyMemory(from: base, byteCount: Self.markOffset)
         let rest = Self.markOffset + 1
         unsafe (other.base + rest).copyMemory(from: base + rest, byteCount: byteCount - rest)
@@ -363,17 +363,17 @@ import Synchronization
     var expiryMilliseconds: UInt64 { @inline(__always) get { expiryAndKeyLength >> 16 } }
 
     private var valueOffset: Int {
-        // Four bytes of length precede a compressed value, which is what the flag is worth.
+        // A compressed value follows a four-byte length, and the value of `compressedFlag` is also 4.
         @inline(__always) get { Self.headerByteCount &+ keyByteCount &+ Int(flags & Self.compressedFlag) }
     }
 
-    /// Whether the entry is a value that is stored as it was written.
+    /// Whether the entry is an uncompressed string without a label.
     var isRawValue: Bool { @inline(__always) get { flags == 0 } }
 
-    /// Whether the entry is a plain value, with nothing that a shard counts apart.
+    /// Whether the entry is a raw value of key space 0 and not on probation, so that it needs none of the shard's special counters.
     var isOrdinary: Bool {
         @inline(__always) get {
-            // A place has room behind the header even if there is no key.
+            // Safe even for an empty key, because places are rounded up to 16 bytes and so extend beyond the header.
             unsafe flags == 0 && !marks.contains(.newcomer)
                 && base.load(fromByteOffset: Self.headerByteCount, as: UInt8.self) != KeySpace.firstByte
         }

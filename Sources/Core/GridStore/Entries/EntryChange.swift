@@ -7,11 +7,11 @@ package enum EntryChange: Hashable, Sendable {
     case none
     /// Store the new value.
     case store(version: Version, expiry: WallTime?)
-    /// The same because the key had none, which is how locks are taken.
+    /// Store the new value on the condition that the key had none, which is how locks are taken.
     case claim(version: Version, expiry: WallTime?)
-    /// The same in place of a value that the writer has read: a label stays, as it does with the three edits that follow.
+    /// Store the new value in place of one that the writer has read; this case and the next three keep the entry's label.
     case swap(version: Version, expiry: WallTime?)
-    /// Store this value, which was made from the old one; it is not compressed, because others wait meanwhile.
+    /// Store this value, which was derived from the old one; it is not compressed, because the shard is locked meanwhile.
     case rewrite([UInt8], version: Version, expiry: WallTime?)
     /// Store the decimal digits of this number.
     case number(Int64, version: Version, expiry: WallTime?)
@@ -24,7 +24,7 @@ package enum EntryChange: Hashable, Sendable {
     /// Carry out the ``CollectionOperation`` that is the new value.
     case operate(CollectionChange)
 
-    /// Whether it may take or renew a lock; a swap that brings a label is a loader's.
+    /// Whether the change may take or renew a client's lock; a swap that stores a label comes from a loader and does not count.
     @inline(__always)
     func mayTakeLock(storedAs encoding: EntryMetadata.Encoding) -> Bool {
         if case .claim = self { return true }
@@ -32,7 +32,7 @@ package enum EntryChange: Hashable, Sendable {
         return if case .swap = self { true } else { false }
     }
 
-    /// Asks `decide` about what is held, within the lock of its shard.
+    /// Calls `decide` with the metadata and live value of `held`; the shard must be locked.
     init(
         of held: Entry?, _ dictionary: LZ4Dictionary, _ fences: @autoclosure () -> TagFences,
         readsValue: Bool,

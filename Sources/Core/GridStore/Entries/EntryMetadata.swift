@@ -22,7 +22,7 @@ package struct EntryMetadata: Hashable, Sendable {
             }
         }
 
-        /// What the bytes say they expand to; zero for raw bytes, which say nothing.
+        /// The declared length of the uncompressed value; zero for encodings that declare none.
         var claimedByteCount: Int {
             switch self {
             case .raw, .collection: 0
@@ -31,7 +31,7 @@ package struct EntryMetadata: Hashable, Sendable {
         }
     }
 
-    /// Which write this is.
+    /// The version of the write that produced the entry.
     package let version: Version
     /// From when on the entry is not served any more, or `nil`.
     ///
@@ -43,7 +43,7 @@ package struct EntryMetadata: Hashable, Sendable {
     package private(set) var isTombstone = false
     /// Whether the value is small and was written on a condition, so that it may be a lock; see ``Reprieves``.
     ///
-    /// Only eviction reads it. A copy that came through an older member lacks it.
+    /// Only eviction reads this flag. It is missing from a replica that came through a member running an older release.
     package let isClaimed: Bool
     package let encoding: Encoding
 
@@ -59,7 +59,7 @@ package struct EntryMetadata: Hashable, Sendable {
 
     /// The metadata of a deletion.
     ///
-    /// A collection of `kind` that has lost its last element keeps the records of its removals as bytes.
+    /// A collection of `kind` that has lost its last element keeps its removal records as the tombstone's bytes.
     @inline(__always)
     package static func tombstone(version: Version, emptying kind: CollectionKind? = nil) -> EntryMetadata {
         var metadata = EntryMetadata(version: version, encoding: kind.map { .collection($0) } ?? .raw)
@@ -67,7 +67,7 @@ package struct EntryMetadata: Hashable, Sendable {
         return metadata
     }
 
-    /// What is remembered of the entry once it has expired.
+    /// The tombstone that replaces the entry once it has expired.
     package var tombstoneAfterExpiry: EntryMetadata {
         .tombstone(version: isCollection ? version.lost : version)
     }
@@ -80,7 +80,7 @@ package struct EntryMetadata: Hashable, Sendable {
     @inline(__always)
     package var isCollection: Bool { if case .collection = encoding { true } else { false } }
 
-    /// Whether it says more than a member of wire 1.0 understands.
+    /// Whether the metadata uses features that a member with wire protocol 1.0 does not understand.
     @inline(__always)
     package var isExtended: Bool { isLabelled || isCollection || isClaimed }
 

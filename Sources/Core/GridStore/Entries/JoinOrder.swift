@@ -37,7 +37,7 @@ enum JoinOrder {
         case (false, true): return .lower
         case (false, false): break
         }
-        // Its bytes differ from copy to copy.
+        // A collection's bytes differ between replicas, so they cannot break the tie.
         guard !held.isCollection else { return .equal }
         let offered = StoredEntry(key: Span(), metadata: incoming, stored: stored, dictionary: dictionary)
         return held.withStoredEntry(dictionary) { order(of: offered, against: $0) }

@@ -69,14 +69,14 @@ extension Entry {
     func withStoredEntry<Result, Failure: Error>(
         _ dictionary: LZ4Dictionary, _ body: (StoredEntry) throws(Failure) -> Result
     ) throws(Failure) -> Result {
-        // Whoever holds the shard's lock, or is registered as a reader, keeps the bytes in place.
+        // Safe because the caller holds the shard's lock or is a registered reader, so the bytes stay in place.
         try body(
             StoredEntry(
                 key: unsafe keyBytes.span, metadata: metadata, stored: unsafe storedBytes.span,
                 dictionary: dictionary))
     }
 
-    /// Calls `body` with a part of the value; returns whether much more than that had to be expanded.
+    /// Calls `body` with a part of the value; returns whether much more than that part had to be decompressed.
     func visit(_ part: ValuePart, _ dictionary: LZ4Dictionary, _ body: (Span<UInt8>, EntryOutline) -> Void)
         -> Bool
     {
@@ -85,13 +85,13 @@ extension Entry {
             hasItemMark: isLabelled && label.hasItemMark, kind: collectionKind)
         let range = isCollection ? 0..<0 : part.range(inByteCount: outline.byteCount)
         guard isCompressed, !isLabelledRawValue, !range.isEmpty else {
-            // As above.
+            // Safe because the caller keeps the entry in place.
             body(unsafe storedBytes.span.extracting(droppingFirst: labelByteCount).extracting(range), outline)
             return false
         }
         unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: range.upperBound) { room in
             let target = unsafe UnsafeMutableBufferPointer(rebasing: room[..<range.upperBound])
-            // It fills the target.
+            // Safe because `expandValue` initialises all of `target`.
             _ = unsafe expandValue(dictionary, into: target)
             body(unsafe UnsafeBufferPointer(target).span.extracting(range), outline)
         }
@@ -100,7 +100,7 @@ extension Entry {
 
     /// A copy of the value, not compressed.
     func valueCopy(_ dictionary: LZ4Dictionary) -> [UInt8] {
-        // As above; the array copies the bytes.
+        // Safe because the caller keeps the entry in place, and the array copies the bytes.
         guard isCompressed else { return unsafe [UInt8](storedBytes) }
         return unsafe [UInt8](unsafeUninitializedCapacity: uncompressedByteCount) { buffer, byteCount in
             byteCount = unsafe expandValue(dictionary, into: buffer)
@@ -111,7 +111,7 @@ extension Entry {
     @inline(__always)
     func copyValue(_ dictionary: LZ4Dictionary, into buffer: inout MutableSpan<UInt8>) -> Int {
         guard !isCompressed else { return copyExpandedValue(dictionary, into: &buffer) }
-        // As above.
+        // Safe because the caller keeps the entry in place.
         unsafe Self.copy(storedBytes, into: &buffer)
         return storedByteCount
     }
@@ -130,7 +130,7 @@ extension Entry {
         _ dictionary: LZ4Dictionary, into target: UnsafeMutableBufferPointer<UInt8>
     ) -> Int {
         let expectedByteCount = min(uncompressedByteCount, target.count)
-        // The entry stays in place, and the caller lends `target`.
+        // Safe because the caller keeps the entry in place and `target` valid.
         let block = unsafe UnsafeBufferPointer(rebasing: storedBytes[labelByteCount...])
         guard !isLabelledRawValue else {
             return unsafe target.update(fromContentsOf: block.prefix(expectedByteCount))
@@ -146,7 +146,7 @@ extension Entry {
     ) {
         let byteCount = min(source.count, buffer.count)
         unsafe buffer.withUnsafeMutableBufferPointer { target in
-            // Both hold that many bytes, and nobody else has the caller's buffer.
+            // Safe because both buffers hold `byteCount` bytes, and the caller has exclusive access to `buffer`.
             guard byteCount > 0 else { return }
             unsafe UnsafeMutableRawPointer(target.baseAddress.unsafelyUnwrapped)
                 .copyMemory(from: source.baseAddress.unsafelyUnwrapped, byteCount: byteCount)

@@ -1,7 +1,7 @@
 package import GridDeterminism
 package import GridVersioning
 
-/// A part of a value as clients name it.
+/// A byte range of a value, with the offsets of `GETRANGE`.
 package struct ValuePart: Hashable, Sendable {
     /// The first byte; −1 is the last one of the value, and so on.
     package let start: Int64
@@ -9,7 +9,7 @@ package struct ValuePart: Hashable, Sendable {
     package let end: Int64
 
     package static var whole: ValuePart { ValuePart(start: 0, end: -1) }
-    /// For whoever needs only the ``EntryOutline``.
+    /// The empty range, for a caller that needs only the ``EntryOutline``.
     package static var nothing: ValuePart { ValuePart(start: 1, end: 0) }
 
     package init(start: Int64, end: Int64) {
@@ -21,7 +21,7 @@ package struct ValuePart: Hashable, Sendable {
     package func range(inByteCount byteCount: Int) -> Range<Int> {
         let first = position(of: start, byteCount)
         let last = min(position(of: end, byteCount), byteCount - 1)
-        // Two ends behind the last byte in the wrong order would name the first one otherwise.
+        // Without the second test, two negative offsets in the wrong order could both be clamped to 0 and select the first byte.
         guard first <= last, !(start < 0 && end < 0 && start > end) else { return 0..<0 }
         return first..<last + 1
     }
@@ -40,7 +40,7 @@ package struct EntryOutline: Hashable, Sendable {
     package let byteCount: Int
     /// Whether its label has an ``ItemMark``.
     package let hasItemMark: Bool
-    /// Of a collection, whose length is then the memory that it takes.
+    /// The kind of a collection, or `nil` for a string; for a collection, ``byteCount`` is the memory that it takes.
     package let kind: CollectionKind?
 
     package init(

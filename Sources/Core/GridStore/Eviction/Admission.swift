@@ -4,7 +4,7 @@ package import GridIdentity
 import GridVersioning
 private import Synchronization
 
-/// The eviction policy of a store, and what the values take that it pins; all shards share it.
+/// A store's eviction policy and the size of the values that it pins (exempts from eviction); all shards share it.
 final class PinLedger: Sendable {
     let policy = Locked(EvictionPolicy.standard)
     private let scopeNumber = Atomic(EvictionScope.allKeys.rawValue)
@@ -18,7 +18,7 @@ final class PinLedger: Sendable {
     @inline(__always)
     var pinsAny: Bool { scopeNumber.load(ordering: .relaxed) != EvictionScope.allKeys.rawValue }
 
-    /// With their parts of pages and index.
+    /// The bytes of the pinned values, including their share of pages and index.
     var byteCount: Int { pinned.load(ordering: .relaxed) }
 
     func add(byteCount: Int) { pinned.add(byteCount, ordering: .relaxed) }
@@ -27,8 +27,8 @@ final class PinLedger: Sendable {
 /// Decides whether a write may add to a store that cannot evict everything.
 ///
 /// That is decided before anything changes, and a write that is admitted gets its memory even from an empty reserve. So a refusal
-/// never costs the entry that was there, and a transaction is refused whole. Users are refused an eighth before the limit: the rest
-/// is for tombstones and for the copies of what other primaries have accepted.
+/// never costs the existing entry, and a transaction is refused whole. Client writes are refused at seven eighths of the limit: the
+/// rest is for tombstones and for replicas of writes that other primaries have accepted.
 package struct Admission {
     private let store: ShardedStore
 
@@ -38,7 +38,7 @@ package struct Admission {
     @inline(__always)
     package var isSelective: Bool { store.shared.pins.pinsAny }
 
-    /// What the values take that cannot be evicted.
+    /// The bytes of the values that cannot be evicted.
     package var pinnedByteCount: Int { store.shared.pins.byteCount }
 
     /// Whether a user may add so many bytes to a key space.
@@ -53,7 +53,7 @@ package struct Admission {
         !hasRoom(for: min(store.memory.limitInBytes, store.shared.keySpaces[limitOf: space]) / 16, in: space)
     }
 
-    /// Whether the store is so far from its limit that copies which it has refused are worth another try.
+    /// Whether the store is far enough below its limit to retry the replicas that it has refused.
     package var hasRoomForRefill: Bool { pinnedByteCount <= store.memory.limitInBytes / 8 * 7 }
 
     private func hasRoomForCopy(of byteCount: Int, in space: KeySpace) -> Bool {
@@ -62,7 +62,7 @@ package struct Admission {
             && store.shared.reserve.shortfall <= limit / 32
     }
 
-    /// What is flushed counts until it is swept, which is soon; only the shortfall refuses writes meanwhile.
+    /// Flushed values count as pinned until the next sweep, so until then this check passes and only the shortfall refuses writes.
     private func fits(_ byteCount: Int, in space: KeySpace, eighths: Int, of limit: Int) -> Bool {
         let (spaces, fences) = (store.shared.keySpaces, store.shared.fences)
         return (pinnedByteCount + byteCount <= limit / 8 * eighths || fences.unsweptCount > 0)
@@ -84,7 +84,7 @@ package struct Admission {
 
     // MARK: Within the lock of the shard
 
-    /// Requires room for a user's change, whose new value has so many bytes as it is and as it is stored.
+    /// Throws unless there is room for a client's change, whose new value takes `storedByteCount` bytes as stored.
     @inline(__always)
     func check(
         _ change: EntryChange, storedByteCount: Int, forKey key: Span<UInt8>, over held: Entry?
@@ -101,7 +101,7 @@ package struct Admission {
         case .none, .changeExpiry, .delete: 0
         case .store, .claim, .swap, .operate: growth(of: key, to: storedByteCount, over: held)
         case .rewrite(let value, _, _): growth(of: key, to: value.count, over: held)
-        // A counter that exists goes on counting.
+        // Counts as one byte, so that an existing counter can be incremented even in a full store.
         case .number: growth(of: key, to: 1, over: held)
         case .splice(let pieces, _, _):
             growth(of: key, to: max(pieces.end, held?.uncompressedByteCount ?? 0), over: held)
@@ -117,7 +117,7 @@ package struct Admission {
 
     // MARK: Without a lock
 
-    /// Requires room for the entry of another owner; what is refused counts as evicted, so that it is not sent again and again.
+    /// Throws unless there is room for another owner's entry; a refused entry counts as evicted, so that it is not resent forever.
     @inline(never)
     func check(copy stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>, in slot: KeySlot)
         throws(StoreError)
@@ -144,7 +144,7 @@ extension ShardedStore {
 
     /// Changes which entries may be evicted.
     ///
-    /// - Complexity: another scope looks at every entry, a shard at a time.
+    /// - Complexity: a change of the scope visits every entry, a shard at a time.
     package func setEvictionPolicy(_ policy: EvictionPolicy) {
         shared.pins.policy.withLock { current in
             current = policy

@@ -4,7 +4,7 @@ import GridIdentity
 import GridVersioning
 import Synchronization
 
-/// Up to which stamp nobody needs to remember deletions any more: nothing older can come from anywhere.
+/// The timestamp up to which tombstones may be dropped, because no older write can still arrive.
 ///
 /// All shards of a store share it. It only ever advances.
 final class DeletionHorizon: Sendable {
@@ -21,18 +21,18 @@ final class DeletionHorizon: Sendable {
 
     init(gracePeriod: Duration) { gracePeriodInMilliseconds = gracePeriod.wholeMilliseconds }
 
-    /// The packed stamp beyond which age alone is no reason to forget a deletion; it may go back.
+    /// The packed timestamp above which tombstones are kept even after their grace period; it may decrease.
     var agingLimit: UInt64 {
         get { packedAgingLimit.load(ordering: .relaxed) }
         set { packedAgingLimit.store(newValue, ordering: .relaxed) }
     }
 
-    /// While it is suspended, nothing is forgotten.
+    /// Suspends or resumes the dropping of tombstones and removal records.
     func suspend(_ suspends: Bool) { isSuspended.store(suspends, ordering: .relaxed) }
 
-    /// While former owners have yet to offer what they hold, deletions are kept for five grace periods, whatever was agreed.
+    /// While former owners have yet to send their entries, keeps tombstones for five grace periods, regardless of the horizon.
     ///
-    /// A node that has been apart brings writes from before the agreed stamp, and older copies of their keys may still come.
+    /// A node that was partitioned brings writes from before the agreed horizon, and older copies of their keys may still arrive.
     func awaitOffers(_ awaits: Bool) { isAwaitingOffers.store(awaits, ordering: .relaxed) }
 
     func advance(to stamp: HybridTimestamp) { packedStamp.max(stamp.packed, ordering: .relaxed) }
@@ -44,7 +44,7 @@ final class DeletionHorizon: Sendable {
             : everForgottenStamp(at: now)
     }
 
-    /// The same, or what may have been forgotten before offers were awaited.
+    /// The latest packed timestamp whose tombstone may be gone, ignoring the longer retention of ``awaitOffers(_:)``.
     func everForgottenStamp(at now: WallTime) -> UInt64 {
         stamp(agreed: packedStamp.load(ordering: .relaxed), orOlderThan: gracePeriodInMilliseconds, at: now)
     }
@@ -59,9 +59,9 @@ final class DeletionHorizon: Sendable {
 
     // MARK: Removal records
 
-    /// The latest stamp, packed, up to which the collections of a slot, or of some slot, may forget which members were removed.
+    /// The packed timestamp up to which the collections of `slot`, or of at least one slot for `nil`, may drop removal records.
     ///
-    /// That needs less than forgetting a deletion: a removed member never returns, so only additions elsewhere must have arrived.
+    /// This needs less than dropping a tombstone: a removed element never returns, so only other owners' additions must have arrived.
     func forgottenRemovalStamp(in slot: KeySlot?, at now: WallTime) -> UInt64 {
         guard !isSuspended.load(ordering: .relaxed) else { return 0 }
         guard !isSoleCopy.load(ordering: .relaxed) else { return .max }
@@ -84,14 +84,14 @@ final class DeletionHorizon: Sendable {
         hasNewRemovals.store(true, ordering: .releasing)
     }
 
-    /// Whether that has happened since ``takeNewRemovals()``.
+    /// Whether a collection has been left with many removal records since ``takeNewRemovals()``.
     var wantsRemovalStamp: Bool { hasNewRemovals.load(ordering: .relaxed) }
 
     func takeNewRemovals() -> Bool { hasNewRemovals.exchange(false, ordering: .acquiring) }
 
     // MARK: Tombstones
 
-    /// Whether a tombstone of this version cannot meet an older one any more.
+    /// Whether a tombstone of this version may be dropped, because no older version can still arrive.
     func isPastGrace(_ version: Version, at now: WallTime) -> Bool {
         version.timestamp.packed <= forgottenStamp(at: now)
     }

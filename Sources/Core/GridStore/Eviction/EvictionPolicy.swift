@@ -2,7 +2,7 @@
 ///
 /// A name selects only the ``scope``; the order within it is always that of ``Evictor``.
 package enum EvictionPolicy: String, Hashable, Sendable, CaseIterable {
-    /// Nobody has chosen; the same as `allkeys-lru`.
+    /// No policy was configured; the same as `allkeys-lru`.
     case standard = "default"
     case allKeysLRU = "allkeys-lru"
     case allKeysLFU = "allkeys-lfu"

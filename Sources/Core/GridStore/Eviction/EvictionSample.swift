@@ -2,8 +2,8 @@ import Synchronization
 
 /// A sample of the keys that a shard has evicted lately, which tells the ``ProbationShare`` what reads are missing.
 ///
-/// Evicted newcomers and evicted promoted entries have a table each. A table reaches back over as many evictions as a twelfth of
-/// the shard's entries: a longer memory would let a loop over more keys than fit look like a probation that is too short.
+/// Entries evicted from probation and evicted promoted entries have a table each. A table covers as many evictions as a twelfth of
+/// the shard's entries: with a longer history, a loop over more keys than fit would look like a probation that is too short.
 ///
 /// Readers use it without the lock of the shard. Two that race may count one miss twice, or lose a key.
 ///
@@ -49,7 +49,7 @@ struct EvictionSample: ~Copyable, Sendable {
             promotedCount: promotedMissCount.exchange(0, ordering: .relaxed) * count / Self.tableSize)
     }
 
-    /// Keys are spread over ``cellCount`` cells, of which only the first exist; their keys are the sample.
+    /// Keys are hashed to ``cellCount`` cells, of which only the first `tableSize` exist; the keys of those are the sample.
     private func cell(of hash: UInt64) -> Int? {
         let count = UInt64(cellCount.load(ordering: .relaxed))
         let cell = Int((UInt64(UInt32(truncatingIfNeeded: hash >> 16)) * count) >> 32)

@@ -3,20 +3,20 @@ import GridVersioning
 
 /// How short of memory a shard is.
 struct MemoryPressure {
-    /// How many entries had to go, for a million that are there.
+    /// How many entries were evicted per million live entries.
     let evictionRate: Int
-    /// Whether many of them came back: with more memory they would still be there.
+    /// Whether many evicted keys were written again (ghost hits), so that more memory would have helped.
     let isRegretted: Bool
 }
 
 /// How memory is found when the limit is reached.
 ///
-/// First tombstones go, while they take more than their part. Then the oldest newcomers are judged, while they take more than
-/// their ``ProbationShare`` (see ``Probation``). Then a hand goes round the pages: it drops the entries that were not used since its last visit
-/// and takes the mark of use from the others. Because whole pages are visited, pages empty and can be given to another size
-/// class: what survives on a page moves into gaps of other pages of its class. The cost of taking marks away is paid for by the
-/// uses that set them. Locks and counters get ``Reprieves``, and tag indexes go last (see ``TagIndexClass``).
-/// What the ``EvictionScope`` pins is only ever moved.
+/// Tombstones are evicted first, while they exceed their share. Then the oldest *newcomers*, the entries on ``Probation``, are
+/// promoted or evicted while they exceed their ``ProbationShare``. Then a CLOCK hand passes over the pages: it evicts the entries
+/// that were not used since its last visit, and clears the reference bit of the others. It visits whole pages, and moves the
+/// survivors into gaps in other pages of their size class, so pages become free for other classes. The cost of clearing bits is
+/// amortised over the uses that set them. Locks and counters get ``Reprieves``, and tag indexes are evicted last (see
+/// ``TagIndexClass``). Entries that the ``EvictionScope`` pins are only ever moved.
 ///
 /// Source: Corbató, "A Paging Experiment with the Multics System" (1968), for the hand.
 struct Evictor {
@@ -28,43 +28,43 @@ struct Evictor {
         case bytes(Int)
     }
 
-    /// Which entries are dropped from a page, besides those that time has ended.
+    /// Which entries are dropped from a page, besides expired values and tombstones past their grace period.
     private enum Pressure {
         /// Tombstones.
         case slight
-        /// Those not used lately; newcomers are judged elsewhere.
+        /// Entries that were not used lately, except those on probation, which are handled separately.
         case gentle
-        /// The coldest on a page of the wanted size class; on others, all but tombstones and what the table spares.
+        /// The coldest entry on a page of the wanted size class; on other pages, all but tombstones, leases and spared tag indexes.
         case strong
         /// All.
         case extreme
     }
 
-    /// How long ago the last sweep can have been, at most: entries that end later are not taken for expired.
+    /// How far eviction trusts the wall clock beyond the last sweep; entries that expire later do not count as expired.
     ///
-    /// Sweeps go by a clock that does not follow a jump by mistake. Writes have only the wall clock.
+    /// Sweeps use a clock that ignores accidental jumps, whereas writes have only the wall clock.
     private static var longestSweepInterval: Duration { .seconds(60) }
 
-    /// How many entries a write looks at gently, at least, before pressure rises: bounds the time of a write.
+    /// How many entries a write visits under `gentle` pressure before the pressure rises, which bounds the write's latency.
     private static var gentleEntryCount: Int { 4_096 }
 
-    /// After so many rounds no mark of use and no reprieve is left.
+    /// After this many rounds of the hand, no reference bit and no reprieve is left.
     static var gentleRoundCount: Int { 6 }
 
-    /// How many reprieves one write grants at most: bounds its time among nothing but counters.
+    /// How many reprieves one write grants at most, which bounds its latency in a shard full of counters.
     private static var maximumReprieveCount: Int { 65_536 }
 
-    /// How many newcomers are judged at a time: a few more than needed, for the writes that follow.
+    /// How many newcomers are promoted or evicted at a time: a few more than needed, for the writes that follow.
     private static var judgedCount: Int { 16 }
 
-    /// Only the counts of what went, and of what came back.
+    /// Only the counts of evictions, expirations and ghost hits are used.
     private(set) var counts = StoreStatistics()
-    /// What they were when shards were last compared.
+    /// The counts at the last call of ``takePressure(liveEntryCount:)``.
     private var compared = (evictionCount: UInt64(0), ghostHitCount: UInt64(0))
     private var probation = Probation()
     private var share = ProbationShare()
     private var reprieves = Reprieves()
-    /// How many were granted since the search for room began.
+    /// How many reprieves were granted since the search for room began.
     private var reprieveCount = 0
     /// What time it was at the last sweep, if there was one.
     private var sweptAt: WallTime?
@@ -72,19 +72,19 @@ struct Evictor {
     private var handPageNumber = 0
     /// Whether the hand has yet to pass all entries from before the first eviction; they are older than every newcomer.
     private var isInFirstRound = true
-    /// The page at which the search for newcomers goes on that are not in the queue.
+    /// The page at which the search for newcomers outside the queue continues.
     private var unqueuedHandPageNumber = 0
     /// The page at which the eviction of tombstones goes on.
     private var tombstoneHandPageNumber = 0
     /// The page at which the removal of flushed entries goes on.
     private var flushedPageNumber = 0
 
-    /// What the evictor has taken of the budget.
+    /// The bytes of the budget that the evictor uses.
     var byteCount: Int { probation.byteCount }
 
     mutating func noteSweep(at now: WallTime) { sweptAt = now }
 
-    /// Begins anew, because all entries are gone; what has been counted stays.
+    /// Resets the evictor after all entries were removed; the statistics are kept.
     mutating func removeAll() {
         handPageNumber = 0
         isInFirstRound = true
@@ -108,7 +108,7 @@ struct Evictor {
     /// The largest entry for which there can be room at the moment.
     func largestEntryByteCount(in table: borrowing EntryTable) -> Int {
         let limit = table.budget.reachableLimitInBytes
-        // What remembers too much for the limit is adapted before anything is refused.
+        // Probation tables that do not suit the limit are resized before a write is refused, so their new size counts.
         let probationByteCount =
             probation.suits(limitInBytes: limit)
             ? probation.byteCount : Probation.byteCount(limitInBytes: limit, entryCount: table.index.count)
@@ -148,7 +148,7 @@ struct Evictor {
         return true
     }
 
-    /// Meets the need of a write; among pinned entries that is one which was admitted, and other shards make room if this one cannot.
+    /// Finds memory for a write; with pinned entries the write was admitted, so the shard overdraws if it cannot evict enough.
     private mutating func secure(_ need: MemoryNeed, at now: WallTime, _ table: inout EntryTable) -> Bool {
         if evict(for: need, at: now, &table) { return true }
         guard table.scope != .allKeys else { return false }
@@ -221,7 +221,7 @@ struct Evictor {
 
     /// Drops the tombstones of one page after the other, until `need` can be met or they take no more than their part.
     private mutating func dropTombstones(for need: MemoryNeed, at now: WallTime, _ table: inout EntryTable) {
-        // Beside pinned entries their part is half of what users cannot fill.
+        // With pinned entries, tombstones get a 16th of the memory: half of the eighth that ``Admission`` withholds from clients.
         let limitInBytes = table.tombstoneLimitInBytes / (table.scope == .allKeys ? 1 : 4)
         while table.sums.tombstoneByteCount > limitInBytes, !isMet(need, &table),
             let number = table.arena.nextPage(
@@ -233,9 +233,9 @@ struct Evictor {
         }
     }
 
-    /// Whether newcomers are to be judged first, because they take more than their part.
+    /// Whether newcomers exceed their share, and so are to be promoted or evicted first.
     ///
-    /// Very small ones get only what the queue holds, unless misses ask for more: it costs more to find the others.
+    /// Very small ones are limited to the queue's capacity unless misses have raised the share, because unqueued ones are costly to find.
     private func hasManyNewcomers(_ table: inout EntryTable) -> Bool {
         guard !isInFirstRound else { return false }
         return table.sums.probationByteCount > share.byteCount(of: table.budget.reachableLimitInBytes)
@@ -329,7 +329,7 @@ struct Evictor {
         drop(coldest, at: now, &table)
     }
 
-    /// Decides about one entry under the hand; takes its mark of use away, or counts its removal.
+    /// Returns whether to drop the entry under the hand, and counts its removal; may clear its reference bit instead.
     private mutating func shouldDrop(
         _ entry: Entry, under pressure: Pressure, at now: WallTime, _ table: inout EntryTable
     ) -> Bool {
@@ -358,7 +358,7 @@ struct Evictor {
         return true
     }
 
-    /// Whether a live value that would have to go stays, because it may be a lock or a counter.
+    /// Whether a live value that is due for eviction is skipped, because it may be a lock or a counter.
     private mutating func isReprieved(_ entry: Entry, _ table: borrowing EntryTable) -> Bool {
         if entry.marks.contains(.used), entry.reprieveCount > 0 { entry.forgetUse() }
         guard reprieveCount < Self.maximumReprieveCount,
@@ -368,7 +368,7 @@ struct Evictor {
         return true
     }
 
-    /// Whether the hand of a key space that is over its limit passes over a live value in a gentle round.
+    /// Whether a gentle round of eviction from a key space that is over its limit skips a live value.
     mutating func passesOver(_ entry: Entry, _ table: borrowing EntryTable) -> Bool {
         defer { entry.forgetUse() }
         return entry.marks.contains(.used) || table.isSparedIndexOfKeySpace(entry)
@@ -377,7 +377,7 @@ struct Evictor {
                 limitInBytes: table.shared.keySpaces[limitOf: entry.keySpace] / table.settings.shardCount)
     }
 
-    /// Gives up the entry of `key` if it is older than `version`, for which there is no room.
+    /// Evicts the entry of `key` if it is older than `version`, which could not be stored for lack of room.
     mutating func evict(
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, olderThan version: Version,
         _ table: inout EntryTable
@@ -394,7 +394,7 @@ struct Evictor {
 
     // MARK: Newcomers
 
-    /// How a new entry is marked: as a newcomer, unless its key went not long ago.
+    /// The marks of a new entry: it goes on probation, unless its key is in the ghost table.
     mutating func newcomerMarks(_ fingerprint: KeyFingerprint) -> Entry.Marks {
         guard probation.isActive else { return .held }
         guard probation.recall(fingerprint.hash) else { return [.held, .newcomer] }
@@ -416,9 +416,9 @@ struct Evictor {
         }
     }
 
-    /// Lets the oldest newcomers stay or go; returns how many entries it looked at.
+    /// Promotes or evicts the oldest newcomers; returns how many entries it visited.
     ///
-    /// Those that have left the queue are the oldest. Where they are rare, the queue has to make up for the search.
+    /// Those that have left the queue are the oldest. If the search finds few of them, the head of the queue is processed too.
     private mutating func judgeNewcomers(at now: WallTime, _ table: inout EntryTable) -> Int {
         var (visitedCount, foundCount) = (0, 0)
         while table.sums.unqueuedCount > 0, foundCount == 0, visitedCount < Self.gentleEntryCount / 4,
@@ -436,7 +436,7 @@ struct Evictor {
         return visitedCount + (foundCount * 32 > visitedCount ? 0 : judgeQueued(at: now, &table))
     }
 
-    /// The same for the newcomers at the head of the queue.
+    /// Promotes or evicts the newcomers at the head of the queue; returns how many it took from the queue.
     private mutating func judgeQueued(at now: WallTime, _ table: inout EntryTable) -> Int {
         for judgedCount in 0..<Self.judgedCount {
             guard let newcomer = probation.popFirst() else { return judgedCount }
@@ -458,7 +458,7 @@ struct Evictor {
         table.establish(entry, at: reference)
     }
 
-    /// Begins to remember newcomers, or adapts what is remembered to the limit, if there can be memory for it.
+    /// Allocates the probation queue and the ghost table, or resizes them for the current limit, if there is memory for that.
     private mutating func resizeProbation(at now: WallTime, _ table: inout EntryTable) {
         let limitInBytes = table.budget.reachableLimitInBytes
         let byteCount = Probation.byteCount(limitInBytes: limitInBytes, entryCount: table.index.count)
@@ -480,9 +480,9 @@ struct Evictor {
         return UInt32(truncatingIfNeeded: table.fingerprint(of: entry).hash) == newcomer.keyHash ? entry : nil
     }
 
-    // MARK: What time and flushes end
+    // MARK: Expired and flushed entries
 
-    /// Removes an entry whose time is over.
+    /// Removes an old tombstone or an expired value; the value leaves a tombstone if one is still needed and fits.
     mutating func end(_ entry: Entry, at reference: EntryReference, now: WallTime, _ table: inout EntryTable)
     {
         if entry.isTombstone { return table.remove(reference) }
@@ -497,7 +497,7 @@ struct Evictor {
         }
     }
 
-    /// A fence has risen to `stamp`.
+    /// Starts removing flushed entries after a flush fence has risen to `stamp`.
     mutating func beginFlush(upTo stamp: HybridTimestamp, ofSpaceZero: Bool, _ table: inout EntryTable) {
         table.beginFlush(upTo: stamp, ofSpaceZero: ofSpaceZero)
         flushedPageNumber = 0
@@ -527,7 +527,7 @@ struct Evictor {
         return entryCount
     }
 
-    /// Gives a page back of which little is left, when that fits elsewhere.
+    /// Frees a sparse page, if its entries fit into other pages.
     mutating func compact(page number: Int, _ table: inout EntryTable) {
         table.reclaimAll()
         if table.arena.isSparse(page: number) { evacuate(page: number, &table) }
@@ -536,7 +536,7 @@ struct Evictor {
     /// Moves the entries of a page into free places of other pages of its class, so that the page can go; does nothing
     /// when those do not suffice.
     private mutating func evacuate(page number: Int, _ table: inout EntryTable) {
-        // Moved, they might end up on a page that the sweep has passed.
+        // Removes flushed entries first, because a move might put them on a page that the sweep has passed.
         if table.directory.unsweptFence != 0 { removeFlushed(fromPage: number, &table) }
         guard table.beginEvacuation(ofPage: number) else { return }
         var placeIndex = 0

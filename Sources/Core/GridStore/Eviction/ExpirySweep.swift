@@ -1,12 +1,12 @@
 import GridDeterminism
 
-/// Proactive removal of what time has ended.
+/// Proactive removal of expired values and old tombstones.
 ///
-/// Every page knows before when none of its entries ends, so a sweep touches only pages on which it finds something. That
-/// deletions may be forgotten earlier than thought changes nothing on any page: only what the pages are compared with.
+/// Each page records its earliest expiry and oldest tombstone (``PageEnds``), so a sweep visits only pages with something to remove.
+/// An advance of the ``DeletionHorizon`` updates no page; it only changes the bound that the pages are compared with.
 struct ExpirySweep {
     private var position = ArenaPosition()
-    /// When the entries end that were met on the current page and stay.
+    /// The earliest expiry and oldest tombstone among the surviving entries visited so far on the current page.
     private var ends = PageEnds()
 
     /// Looks at entries from where the last call stopped until the result counts `budget` of them; returns
@@ -54,7 +54,7 @@ struct ExpirySweep {
         return true
     }
 
-    /// Asks for the buckets of what has ended on a page, all at once, because a removal would wait for each.
+    /// Prefetches the buckets of a page's removable entries together, so that each removal does not wait for a cache miss.
     private func prefetchBuckets(ofPage number: Int, endedBy bounds: PageEnds, in table: borrowing EntryTable)
     {
         guard let places = table.arena.places(ofPage: number) else { return }

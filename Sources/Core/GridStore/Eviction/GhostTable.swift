@@ -1,7 +1,7 @@
 /// Remembers, in one byte each, keys that were turned away or evicted not long ago.
 ///
-/// Some bits of a key's hash are kept where other bits say; the last key wins. Of the keys that were never remembered, one in a
-/// hundred passes for one that was.
+/// Some bits of a key's hash select a cell, which stores other bits of the hash; a later key overwrites an earlier one. The false
+/// positive rate is about one in a hundred.
 package struct GhostTable: Sendable {
     private var traces: [UInt8] = []
 
@@ -10,7 +10,7 @@ package struct GhostTable: Sendable {
 
     package var byteCount: Int { traces.count }
 
-    /// Keeps what is remembered, as far as it fits.
+    /// Resizes the table, and keeps as many of its keys as fit.
     ///
     /// - Precondition: `byteCount` is a power of two.
     package mutating func resize(to byteCount: Int) {

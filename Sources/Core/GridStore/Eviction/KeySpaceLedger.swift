@@ -3,10 +3,10 @@ import GridDeterminism
 import GridIdentity
 import Synchronization
 
-/// What the values of a key space take in one store.
+/// The number and size of the values of a key space (a Redis database) in one store.
 package struct KeySpaceUsage: Hashable, Sendable {
     package var entryCount: Int
-    /// Their places: headers, keys and values as stored.
+    /// The bytes of the values' places, which hold headers, keys and values as stored.
     package var byteCount: Int
 
     package init(entryCount: Int, byteCount: Int) {
@@ -15,9 +15,9 @@ package struct KeySpaceUsage: Hashable, Sendable {
     }
 }
 
-/// What each key space takes and may take; all shards of a store share it.
+/// The memory usage and limit of each key space (Redis database); all shards of a store share the ledger.
 ///
-/// Nothing is added up for number 0 before it has a limit, so that writers of different shards have no counter in common.
+/// Key space 0 is not tracked until it has a limit, so that writers of different shards do not contend for a counter.
 ///
 /// A limit covers all shards together. A quota per shard would reject values of modest size, because each shard would get only
 /// a sliver of the limit. A store per database would multiply digests, handoffs and scans by 16.
@@ -31,16 +31,16 @@ final class KeySpaceLedger: Sendable {
     private struct Account: ~Copyable {
         let entryCount = Atomic(0)
         let byteCount = Atomic(0)
-        /// The part of it that sets and sorted sets take.
+        /// The part of `byteCount` that sets and sorted sets take.
         let indexByteCount = Atomic(0)
-        /// The part of it that cannot be evicted.
+        /// The part of `byteCount` that cannot be evicted.
         let pinnedByteCount = Atomic(0)
         let limitInBytes = Atomic(Int.max)
         let hand = Locked(Hand())
     }
 
     private let accounts = InlineArray<16, Account> { _ in Account() }
-    /// Mostly no key space has ever had a limit, and a write then pays for one look.
+    /// Usually no key space has ever had a limit, and a write then only has to check this flag.
     private let hasHadLimit = Atomic(false)
     /// Whether the store's own limit refuses writes, whatever their key space.
     private let areAllLimited = Atomic(false)
@@ -123,12 +123,12 @@ final class KeySpaceLedger: Sendable {
 
     /// Evicts from a key space, in whatever shard, while it takes too much; no shard may be locked.
     ///
-    /// Each has a hand that goes round all shards and passes over the pages on which it has nothing.
+    /// Each key space has its own CLOCK hand, which goes round all shards and skips the pages without values of that key space.
     @inline(never)
     func trim(_ space: KeySpace, sparing key: Span<UInt8>, in shards: [LockedShard], at now: WallTime) {
         accounts[Int(space.number)].hand.withLock { hand in
             var passedShardCount = 0
-            // Readers may set marks of use as fast as they are taken away, so after the gentle rounds they count no more.
+            // Readers may set reference bits as fast as the hand clears them, so the bits are ignored after the gentle rounds.
             let gentleShardCount = Evictor.gentleRoundCount * shards.count
             while isOverLimit(space), passedShardCount <= gentleShardCount + shards.count + 1 {
                 let isGentle = passedShardCount <= gentleShardCount

@@ -1,8 +1,8 @@
-/// Newcomers have to be read before they may displace what is in use.
+/// The probation queue, in which new entries (*newcomers*) have to be used before they may displace promoted entries.
 ///
-/// The queue names new entries in the order in which they came. When memory is short and they take more than their share,
-/// the oldest are judged: who was used meanwhile stays, the others go. So a scan through many keys displaces
-/// little but itself. A table remembers those that went: who comes back is no newcomer.
+/// The queue lists newcomers in arrival order. When memory is short and they exceed their share, the oldest are promoted if they have
+/// been used, and evicted otherwise. So a scan through many keys displaces little but itself. A ghost table remembers the evicted
+/// keys, which skip probation if they are written again.
 ///
 /// Nothing is kept until a shard evicts for the first time.
 ///
@@ -29,14 +29,14 @@ struct Probation {
 
     var byteCount: Int { queue.count * 8 + ghosts.byteCount }
 
-    /// Whether the queue is as long as the limit wants it, about; it is not before there is one.
+    /// Whether the queue's capacity roughly matches the limit; `false` before the queue is allocated.
     ///
-    /// The limit may double or halve before it is not, and so ``byteCount`` is a 32nd of the limit at most.
+    /// The limit may double or halve before that changes, so ``byteCount`` is at most a 32nd of the limit.
     func suits(limitInBytes: Int) -> Bool {
         (queue.count / 2..<queue.count * 2).contains(limitInBytes / 1_024)
     }
 
-    /// What ``resize(limitInBytes:entryCount:)`` takes: about a hundredth of the limit.
+    /// The bytes that ``resize(limitInBytes:entryCount:)`` allocates: about a hundredth of the limit.
     static func byteCount(limitInBytes: Int, entryCount: Int) -> Int {
         queueCapacity(limitInBytes) * 8 + ghostCount(limitInBytes, entryCount)
     }
@@ -52,7 +52,7 @@ struct Probation {
         1 << (Int.bitWidth - 1 - max(1, value).leadingZeroBitCount)
     }
 
-    /// Begins, or adapts to another limit.
+    /// Allocates the queue and the ghost table, or resizes them for another limit.
     ///
     /// - Precondition: the newcomers fit into the new queue.
     mutating func resize(limitInBytes: Int, entryCount: Int) {
@@ -82,10 +82,10 @@ struct Probation {
         return newcomer
     }
 
-    /// Remembers the key of an entry that had to go.
+    /// Adds the key of an evicted entry to the ghost table.
     mutating func remember(_ hash: UInt64) { ghosts.remember(hash) }
 
-    /// Whether the key went not long ago; forgets it.
+    /// Returns whether the key is in the ghost table, and removes it from there.
     mutating func recall(_ hash: UInt64) -> Bool { ghosts.recall(hash) }
 
     func checkInvariants() {

@@ -3,7 +3,7 @@
 /// It grows when reads miss newcomers that were evicted, and shrinks when they miss promoted entries.
 struct ProbationShare {
     private static var whole: Int { 1 << 30 }
-    /// A tenth is what the source of ``Probation`` found best for most workloads.
+    /// The S3-FIFO paper (see ``Probation``) found a tenth to be best for most workloads.
     private static var minimum: Int { whole / 10 }
     /// LRU keeps an entry until its first read for at most half of its memory, and ``Reprieves`` need a quarter for the hand.
     private static var maximum: Int { whole / 10 * 6 }

@@ -1,12 +1,13 @@
 import GridCollections
 
-/// Keeps what may be a lock or a counter at least as long as LRU would, although nobody reads it.
+/// Keeps an entry that may be a lock or a counter at least as long as LRU would, even if it is never read.
 ///
-/// Such an entry is passed over three times where another would go, so the hand completes two rounds after its last use. By then
-/// every entry that was last used before it has gone: the first round takes its mark of use, and the second one drops it.
+/// Eviction skips such an entry three times (its *reprieves*), so the CLOCK hand completes two rounds after its last use. By then
+/// every entry that was last used before it is gone: the first round clears its reference bit, and the second one evicts it.
 ///
-/// A counter is known by its value, and a lock by ``EntryMetadata/isClaimed``. Locks in collections, and those from older members,
-/// lack that mark. So every small entry counts whose shape is rare among those that have to go; a scan of small values gets none.
+/// A counter is recognised by its value, and a lock by ``EntryMetadata/isClaimed``. Locks in collections or from older releases lack that
+/// flag. So any small entry qualifies whose *shape* (size or kind, and whether it expires) is rare among eviction candidates. A scan of small
+/// values has a common shape, and gets no reprieves.
 struct Reprieves {
     /// The largest entry that is taken for a lock.
     static var maximumLockByteCount: Int { 1_024 }
@@ -15,11 +16,11 @@ struct Reprieves {
     /// A shape is rare while it and all rarer ones have no more than one in so many of the bytes that the limit allows.
     private static var rarity: Int { 128 }
 
-    /// How many granules of each shape had to go lately, and of all entries; they are halved when all come to the limit.
+    /// The granules of recent eviction candidates, by shape and in total; all are halved when the total exceeds the limit.
     private var granuleCounts = SIMD64<Int32>.zero
     private var totalGranuleCount = 0
 
-    /// Returns whether a live value stays that would have to go, and notes that in its marks.
+    /// Returns whether to skip a live value that is due for eviction, and counts the reprieve in its marks.
     mutating func grant(to entry: Entry, limitInBytes: Int) -> Bool {
         let count = entry.reprieveCount
         guard count == 0 ? isDue(to: entry, limitInBytes: limitInBytes) : count < 3 else { return false }
@@ -56,7 +57,7 @@ struct Reprieves {
 extension Entry {
     /// Whether the value is an integer, or a hash of which half of the first few values are; its shard must be locked.
     fileprivate var isCounter: Bool {
-        // The lock keeps the bytes in place.
+        // Safe because the lock keeps the bytes in place.
         if isRawValue { return Int64(decimal: unsafe storedBytes.span) != nil }
         if isLabelledRawValue {
             let value = unsafe label.rawValue

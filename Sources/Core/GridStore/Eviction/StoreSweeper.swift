@@ -24,7 +24,7 @@ struct StoreSweeper: ~Copyable, Sendable {
         }
         // The tombstones of expired values take memory.
         store.memory.repayOverdraft(at: now)
-        // A round is complete when the system has back what it has freed.
+        // A round is complete only once all freed memory has been returned to the operating system.
         if store.memory.pool.giveBack() { result.didCompleteRound = false }
         return result
     }

@@ -1,16 +1,16 @@
 import GridDeterminism
 import Synchronization
 
-/// Collections of one kind, with a TTL or without, as far as they may list the keys of a tag.
+/// A class of collections, by kind and by whether they expire, that clients may use as indexes of the keys with a tag.
 ///
-/// If such an index went before the keys that it lists, invalidating the tag would miss them. Nothing tells it from a collection that
-/// holds data. So each class goes last only while it keeps to a share of the memory, and a flood of one leaves the others alone.
+/// If such an index were evicted before its keys, invalidating the tag would miss them. The store cannot tell an index from other
+/// collections. So each class is evicted last only while it stays within its share of the memory, and a flood of one spares the others.
 struct TagIndexClass {
     /// In `0..<8`.
     let number: Int
     /// Whether it is a set or a sorted set, as nearly all indexes are.
     let isLikely: Bool
-    /// The class has one in so many bytes.
+    /// The class's share of the memory is one divided by this number.
     let shareDivisor: Int
 
     @inline(__always)
@@ -22,7 +22,7 @@ struct TagIndexClass {
     }
 }
 
-/// What the places of each ``TagIndexClass`` take in a store; all shards share it.
+/// The bytes of each ``TagIndexClass`` in a store; all shards share the ledger.
 final class TagIndexLedger: Sendable {
     private let byteCounts = InlineArray<8, Atomic<Int>> { _ in Atomic(0) }
 
@@ -43,7 +43,7 @@ extension EntryTable {
     @inline(__always)
     func spares(_ entry: Entry, at now: WallTime) -> Bool { entry.isLeased(at: now) || isSparedIndex(entry) }
 
-    /// The share is one of the shard or, so that a large index has it too, of the store.
+    /// Whether the entry is a tag index whose class is within its share of the shard or, to allow for a large index, of the store.
     func isSparedIndex(_ entry: Entry) -> Bool {
         guard let indexClass = TagIndexClass(of: entry) else { return false }
         let (byteCount, limit) = (sums.tagIndexByteCounts[indexClass.number], budget.reachableLimitInBytes)
@@ -53,7 +53,7 @@ extension EntryTable {
                     <= settings.equalShareInBytes * settings.shardCount / indexClass.shareDivisor
     }
 
-    /// The same when its key space is over its limit: sets and sorted sets may have half of that.
+    /// Whether eviction for a key space's limit spares the entry: sets and sorted sets may take half of that limit.
     func isSparedIndexOfKeySpace(_ entry: Entry) -> Bool {
         TagIndexClass(of: entry)?.isLikely == true && shared.keySpaces.sparesIndexes(of: entry.keySpace)
     }

@@ -27,13 +27,13 @@ final class FenceLedger: Sendable {
         return stamp <= fence && fence != 0
     }
 
-    /// Whether `entry` is flushed; `unsweptFence` is that of its shard, which spares most readers the look at the key space.
+    /// Whether `entry` is flushed; `unsweptFence` is that of its shard, and saves most readers from looking up the key space.
     @inline(__always)
     func hides(_ entry: Entry, behind unsweptFence: UInt64) -> Bool {
         _slowPath(entry.timestamp <= unsweptFence) && covers(entry.timestamp, in: entry.keySpace)
     }
 
-    /// Raises a fence; all `heldCount` values of the key space count as flushed until the sweep knows better.
+    /// Raises a fence; all `heldCount` values of the key space count as flushed until the sweep has finished.
     func raise(_ space: KeySpace, to stamp: HybridTimestamp, heldCount: Int) {
         unsweptCounts[Int(space.number)].store(heldCount, ordering: .relaxed)
         stamps[Int(space.number)].max(stamp.packed, ordering: .releasing)
@@ -47,12 +47,12 @@ final class FenceLedger: Sendable {
 
     var unsweptCount: Int { KeySpace.all.reduce(0) { $0 + unsweptCount(of: $1) } }
 
-    /// A flushed value has left the memory.
+    /// Records that a flushed value was removed from memory.
     func noteRemoval(from space: KeySpace) {
         unsweptCounts[Int(space.number)].subtract(1, ordering: .relaxed)
     }
 
-    /// No flushed value is left.
+    /// Records that no flushed value is left.
     func noteSwept() {
         for index in unsweptCounts.indices { unsweptCounts[index].store(0, ordering: .relaxed) }
     }

@@ -13,13 +13,13 @@ extension ShardedStore {
         shared.fences.covers(version.timestamp.packed, in: KeySpace(of: key))
     }
 
-    /// Hides every entry up to the fence of its key space, and takes none of them again; returns whether a fence has risen.
+    /// Hides every entry up to the fence of its key space, and rejects such entries from now on; returns whether a fence has risen.
     ///
     /// Their memory comes back with the next sweep.
     ///
     /// - Complexity: O(shards).
     package func raise(_ raised: FlushFences) -> Bool {
-        // Not while a sweep concludes that nothing flushed is left.
+        // Pauses the sweep, which could otherwise conclude at the same time that no flushed entry is left.
         sweeper.pausing {
             let rising = zip(KeySpace.all, zip(raised.stamps, shared.fences.fences.stamps)).filter {
                 $1.0 > $1.1
@@ -36,7 +36,7 @@ extension ShardedStore {
         }
     }
 
-    /// Returns when every write has ended that held the lock of a shard at the call.
+    /// Waits for all writes that hold a shard's lock at the time of the call.
     package func waitForWriters() {
         for shard in shards { shard.withLock { _ in } }
     }

@@ -4,7 +4,7 @@ import Synchronization
 @safe struct BucketPages: ~Copyable {
     /// How many buckets a page has: few, because the last page of each ``IndexTable`` is half empty.
     private static var pageCapacity: Int { 32 }
-    /// What a page takes of the pool, whose header weighs in so small a block.
+    /// The bytes that a page takes from the pool, including the block header, which matters for so small a block.
     static var pageByteCount: Int { pageCapacity * HashBucket.byteCount + MemoryBlock.granuleByteCount }
 
     private let pages: PageDirectory
@@ -28,7 +28,7 @@ import Synchronization
     func bucket(_ number: Int) -> HashBucket {
         let pageNumber = Int(bitPattern: UInt(bitPattern: number) / UInt(Self.pageCapacity))
         let offset = (number & (Self.pageCapacity - 1)) &* HashBucket.byteCount
-        // Whoever knows the number of a bucket learned it after its page had been added; the offset is within the page.
+        // Safe because a bucket's number is published only after its page has been added, and the offset is within the page.
         return unsafe HashBucket(at: pages[pageNumber].unsafelyUnwrapped + offset)
     }
 
@@ -47,7 +47,7 @@ import Synchronization
     /// Room for half a page of buckets stays at least, so that it takes many new ones until a page is added again.
     func hasSparePage(behind count: Int) -> Bool { capacity - count >= Self.pageCapacity * 3 / 2 }
 
-    /// Gives spare pages back behind the first `count` buckets, which nobody may be reading.
+    /// Frees the spare pages after the first `count` buckets; no thread may be reading those pages.
     func removePages(behind count: Int, budget: inout MemoryBudget) {
         while hasSparePage(behind: count) {
             let number = pageCount.load(ordering: .relaxed) - 1
@@ -57,7 +57,7 @@ import Synchronization
         }
     }
 
-    /// Gives all pages back; nobody may be reading.
+    /// Frees all pages; no reader may be active.
     func removeAll() {
         pageCount.store(0, ordering: .releasing)
         pages.removeAll()

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// What a ``ShardDirectory`` leads to.
+/// The storage that a ``ShardDirectory`` points to.
 ///
 /// The parts that every look-up needs come first.
 struct DirectoryParts: ~Copyable, Sendable {
@@ -13,7 +13,7 @@ struct DirectoryParts: ~Copyable, Sendable {
     let granuleMask: UInt32
     /// The packed stamp up to which entries may be flushed and still in the index; zero when none is.
     let unsweptFence = Atomic<UInt64>(0)
-    /// Grows by two when a reference is about to leave a lane that readers may count on, and is odd during a ``JointUpdate``.
+    /// A counter that grows by two before a reference moves out of its lane, and is odd during a ``JointUpdate``.
     let sequence = Atomic<UInt64>(0)
     /// The hash, made odd, of the key whose entry is out of the index while it is replaced; zero when there is none.
     let hiddenHash = Atomic<UInt64>(0)

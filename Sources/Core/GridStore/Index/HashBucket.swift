@@ -1,15 +1,15 @@
 private import CGridMemory
 import Synchronization
 
-/// One cache line of the index, as a view: up to twelve references, each with a tag byte.
+/// A view of one cache line of the index: twelve *lanes*, each with room for a reference and its tag byte.
 ///
 ///     offset  bytes
 ///          0      4   how many lanes are used (lowest 4 bits), then the number of the overflow bucket plus one
 ///          4     12   tags
 ///         16     48   references
 ///
-/// Used lanes have no gaps between them. Whoever holds the shard's lock writes, a word at a time, while others read; so a
-/// reader sees every reference whole, but not always all changes of one step together.
+/// Used lanes have no gaps between them. The holder of the shard's lock writes a word at a time while other threads read. So a reader
+/// never sees a torn reference, but may see only some of the changes of one step.
 @safe struct HashBucket {
     static let byteCount = 64
     static let laneCount = 12
@@ -18,7 +18,7 @@ import Synchronization
     private static let linkMask: UInt64 = 0xFFFF_FFF0
 
     // Memory safety: points to 64 bytes of a page of the index, 64-byte aligned, which are only used through atomic words:
-    // two of eight bytes, then twelve of four. Pages of the index outlive everybody who reads them.
+    // two of eight bytes, then twelve of four. Pages of the index outlive their readers.
     private let base: UnsafeMutableRawPointer
 
     init(at base: UnsafeMutableRawPointer) {
@@ -46,7 +46,6 @@ import Synchronization
         unsafe (base + (16 &+ lane &* 4)).assumingMemoryBound(to: Atomic<UInt32>.self)
     }
 
-    /// Asks for the bucket, before it is needed.
     @inline(__always)
     func prefetch() { unsafe grid_prefetch(base) }
 

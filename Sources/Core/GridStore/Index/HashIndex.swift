@@ -3,7 +3,7 @@
 /// Each is a linear hash table: when its mean bucket exceeds ``meanLaneCount`` references, one more bucket is split, in
 /// numerical order. So it grows by one bucket at a time, with no moment at which everything is moved, and its
 /// size stays proportional to what it holds. Buckets that are full before their turn get overflow buckets, which all tables share.
-/// When less than half of that is left, buckets are merged in the opposite order.
+/// When the mean falls below half of ``meanLaneCount``, buckets are merged in the opposite order.
 ///
 /// The buckets themselves belong to the directory, where readers find them. A table is named by any of its slots.
 ///
@@ -13,22 +13,20 @@ struct HashIndex: ~Copyable {
 
     /// How many references a bucket has on average before another is split.
     ///
-    /// Twice as many is what a bucket has
-    /// just before its turn at the end of a round, so more would mean many overflow buckets.
+    /// The last buckets to be split in a round hold twice as many, so a higher mean would need many overflow buckets.
     static let meanLaneCount = 7
 
     let directory: ShardDirectory
-    /// How many references there are.
     private(set) var count = 0
-    /// The same for each table.
+    /// How many references each table has.
     private var tableCounts: RawTable<Int>
     private let shardNumber: Int
     private let shardBitCount: Int
-    /// What the home buckets of all tables take.
+    /// The bytes that the home buckets of all tables take.
     private var homeByteCount = 0
     /// Whether a table may have a page that it does not need.
     private var hasSparePages = false
-    /// Overflow buckets that were made ready once: those in use and those in the chain of free ones.
+    /// How many overflow buckets have been initialised: those in use and those in the free list.
     private var usedOverflowCount = 0
     private var freeOverflowCount = 0
     private var firstFreeOverflow: Int?
@@ -77,7 +75,7 @@ struct HashIndex: ~Copyable {
         vacate(location.lane, of: location.bucket, home: location.home)
         count -= 1
         tableCounts[position(ofSlot: location.entry.slotIndex)] -= 1
-        // Only here: the place that is given up next makes their pages wait for readers.
+        // Reset only here, because the caller retires the entry next, whose grace period also protects the overflow pages.
         if freeOverflowCount == usedOverflowCount { forgetOverflows() }
     }
 
@@ -98,12 +96,12 @@ struct HashIndex: ~Copyable {
         }
     }
 
-    /// Lets readers who come from now on find nothing.
+    /// Makes the index appear empty to readers that start from now on.
     func hideAll() { for slot in firstSlots { directory.table(ofSlot: slot).setHomeCount(0) } }
 
     /// Forgets everything.
     ///
-    /// - Precondition: nobody reads who began before ``hideAll()``.
+    /// - Precondition: all readers that began before ``hideAll()`` have left.
     mutating func removeAll() {
         for slot in firstSlots {
             directory.table(ofSlot: slot).homes.removeAll()
@@ -124,7 +122,7 @@ struct HashIndex: ~Copyable {
 
     /// Gives pages of buckets back that are not needed any more.
     ///
-    /// - Precondition: nobody reads who began before the latest call of ``remove(at:)`` or ``mergeLast(near:)``.
+    /// - Precondition: all readers that began before the latest ``remove(at:)`` or ``mergeLast(near:)`` have left.
     mutating func releasePages(budget: inout MemoryBudget) {
         directory.overflows.removePages(behind: usedOverflowCount, budget: &budget)
         guard exchange(&hasSparePages, with: false) else { return }
@@ -136,7 +134,7 @@ struct HashIndex: ~Copyable {
         homeByteCount -= before - budget.usedByteCount
     }
 
-    /// Begins anew with overflow buckets, of which none is in use.
+    /// Resets the allocation of overflow buckets, none of which may be in use.
     private mutating func forgetOverflows() {
         usedOverflowCount = 0
         freeOverflowCount = 0
@@ -151,9 +149,9 @@ extension HashIndex {
         return tableCounts[position(ofSlot: slot)] > table.homeCount * Self.meanLaneCount && canSplit(table)
     }
 
-    /// Whether it holds so little that there should be fewer, and a merge leaves enough overflow buckets for an insertion.
+    /// Whether a slot's table is sparse enough to merge a bucket, and the merge leaves enough overflow buckets for an insertion.
     ///
-    /// That is half of what makes them more, so a number of entries that goes up and down does not move the index to and fro.
+    /// The threshold is half of that for a split, so a fluctuating number of entries does not cause alternating splits and merges.
     func shouldMerge(near slot: UInt16) -> Bool {
         let table = directory.table(ofSlot: slot)
         let homeCount = table.homeCount

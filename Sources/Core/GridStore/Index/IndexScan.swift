@@ -86,7 +86,7 @@ struct IndexScan {
         let homeCount = table.homeCount
         let number = IndexTable.homeNumber(of: cursor.reversedHash.bitsReversed, among: homeCount)
         var bitCount = Int.bitWidth - (homeCount - 1).leadingZeroBitCount
-        // One bit less decides on a bucket that is not split yet.
+        // A bucket that has not been split in this round is selected by one hash bit fewer.
         if number | 1 << (bitCount - 1) >= homeCount { bitCount -= 1 }
         let width: UInt64 = 1 << (UInt64.bitWidth - bitCount)
         // The buckets of a walk do not lie side by side, so the processor cannot guess which ones will be needed.
@@ -96,20 +96,20 @@ struct IndexScan {
             for lane in bucket.lanes(matching: tag, mask: mask) { body(bucket.reference(at: lane)) }
             next = directory.overflow(of: bucket)
         }
-        // Behind the last bucket the sum is zero.
+        // The sum wraps around to zero after the last bucket.
         let following = (cursor.reversedHash & ~(width &- 1)) &+ width
         return following == 0 ? nil : ScanCursor(reversedHash: following)
     }
 }
 
-/// What scans of slots have looked at.
+/// How many buckets and entries the scans of slots have visited.
 package struct ScanEffort: Hashable, Sendable {
     package var bucketCount = 0
     package var entryCount = 0
 }
 
 extension ScanEffort {
-    /// That of a store since its start.
+    /// The total for `store` since it was created.
     package init(of store: ShardedStore) {
         let efforts = store.shards.map(\.directory.scanEffort)
         self.init(

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// What an ``IndexTable`` leads to.
+/// The storage that an ``IndexTable`` points to.
 struct TableParts: ~Copyable, Sendable {
     /// How many home buckets are in use, and in the upper half the bits of a hash that choose among them.
     let homeRange = Atomic<UInt64>(0)
@@ -21,7 +21,7 @@ struct TableParts: ~Copyable, Sendable {
 @safe struct IndexTable {
     static let maximumCount = 1_024
 
-    // Memory safety: parts that the store keeps in place until nobody uses it any more.
+    // Memory safety: the store keeps the parts in place for its whole lifetime.
     private let parts: UnsafePointer<TableParts>
 
     init(_ parts: UnsafePointer<TableParts>) {
@@ -59,7 +59,7 @@ struct TableParts: ~Copyable, Sendable {
 
     @inline(__always)
     private static func homeNumber(of hash: UInt64, among homeCount: UInt64, mask: UInt64) -> Int {
-        // One bit less counts for a bucket that is not split yet; without a branch, because no processor can guess it.
+        // A bucket that is not split yet uses one hash bit fewer. This avoids a branch, which the processor could not predict.
         Int(truncatingIfNeeded: hash & mask &>> (hash & mask < homeCount ? 0 : 1))
     }
 

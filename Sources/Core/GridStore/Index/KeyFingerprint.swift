@@ -10,7 +10,7 @@ package struct KeyFingerprint: Sendable {
     package let hash: UInt64
     package let slot: KeySlot
 
-    /// Fills a place for which there is no key yet.
+    /// A dummy value for storage that has no key yet.
     package static var placeholder: KeyFingerprint { KeyFingerprint(hash: 0, slot: KeySlot(index: 0)) }
 
     var slotIndex: UInt16 { slot.index }

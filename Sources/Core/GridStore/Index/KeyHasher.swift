@@ -2,8 +2,8 @@ private import GridDeterminism
 
 /// The keyed hash of the index.
 ///
-/// Clients choose keys, so nobody must be able to find keys that collide without knowing the seed. Sixteen bytes at a time
-/// are combined with secret words and multiplied; both halves of the product go on. It is never sent and decides
+/// Clients choose keys, so they must not be able to find collisions without knowing the seed. Sixteen bytes at a time are combined
+/// with secret words and multiplied, and the two halves of the product are folded together. The hash is never sent, and affects
 /// nothing that other nodes see.
 ///
 /// Source: Black, Halevi, Krawczyk, Krovetz, Rogaway, "UMAC: Fast and Secure Message Authentication" (CRYPTO 1999), for
@@ -28,7 +28,7 @@ struct KeyHasher: Sendable {
             var state = secrets.0 ^ UInt64(truncatingIfNeeded: count)
             let left: UInt64
             let right: UInt64
-            // Every word that is loaded lies within the buffer; the last ones may overlap those before.
+            // Safe because every loaded word lies within the buffer; the last words may overlap earlier ones.
             if _fastPath(count >= 8) {
                 var offset = 0
                 if count > 16 {
@@ -43,7 +43,7 @@ struct KeyHasher: Sendable {
                 (left, right) = unsafe (Self.word(buffer, offset), Self.word(buffer, count &- 8))
             } else {
                 var short: UInt64 = 0
-                // Every word that is read lies within the key.
+                // Safe because every index is below `count`.
                 for index in 0..<count { short = short << 8 | UInt64(unsafe buffer[index]) }
                 (left, right) = (short, 0)
             }
@@ -53,7 +53,7 @@ struct KeyHasher: Sendable {
 
     @inline(__always)
     private static func word(_ buffer: UnsafeRawBufferPointer, _ offset: Int) -> UInt64 {
-        // Eight bytes are left at `offset`, as the caller has checked.
+        // Safe because the caller has checked that eight bytes are left at `offset`.
         UInt64(
             littleEndian: unsafe buffer.baseAddress.unsafelyUnwrapped.loadUnaligned(
                 fromByteOffset: offset, as: UInt64.self))

@@ -3,9 +3,9 @@ import Synchronization
 
 /// Where the buckets and entries of a shard lie, as a view: all that is needed to read without its lock.
 ///
-/// Only whoever holds the lock changes anything. Entries do not change once the index refers to them: a new value is a new
-/// entry, to which the bucket's reference is switched in one step. So whatever a reader finds was the entry of its key at
-/// some moment since it began, whole, and stays in place until it leaves (see ``ReaderRegistry``).
+/// Only the holder of the lock changes anything. Entries do not change once the index refers to them: a new value is a new entry, to
+/// which the bucket's reference is switched atomically. So a reader finds a complete entry that was current at some moment during the
+/// read, and the entry stays in place until the reader leaves (see ``ReaderRegistry``).
 ///
 /// It is a view because counting references to an object would cost more than a look-up.
 @safe struct ShardDirectory: Sendable {
@@ -18,12 +18,12 @@ import Synchronization
         let entry: Entry
     }
 
-    /// What a reader learns of a key that it did not find at once.
+    /// The result of a reader's full look-up, after its fast path has missed.
     enum SecondLook {
-        /// Its entry, or that there is none.
+        /// The key's entry, or `nil` if it has none.
         case settled(Entry?)
-        /// Its entry is huge and being replaced, a ``JointUpdate`` is under way, or a writer has been faster many times; whoever
-        /// holds the lock knows.
+        /// The reader must retry under the lock: the entry is being replaced, a ``JointUpdate`` is under way, or references kept
+        /// moving.
         case unsettled
     }
 
@@ -34,7 +34,7 @@ import Synchronization
     /// How often a reader looks for a key while references move.
     private static let maximumLookCount = 64
 
-    // Memory safety: the address of parts that the store keeps in place until nobody uses it any more.
+    // Memory safety: the address of parts that the store keeps in place for its whole lifetime.
     private let address: UInt
 
     init(_ parts: UnsafePointer<DirectoryParts>) {
@@ -48,13 +48,13 @@ import Synchronization
     /// The table that has the entries of a slot of this shard.
     @inline(__always)
     func table(ofSlot index: UInt16) -> IndexTable {
-        // The mask keeps the number below that of the tables.
+        // Safe because the mask keeps the index below the number of tables.
         unsafe IndexTable(
             UnsafePointer<TableParts>(bitPattern: parts.pointee.tablesAddress).unsafelyUnwrapped
                 + Int(bitPattern: UInt(index) & parts.pointee.tableMask))
     }
 
-    /// The buckets that continue others.
+    /// The overflow buckets, which extend full buckets.
     var overflows: BucketPages {
         @inline(__always) _read { yield unsafe parts.pointee.overflows }
     }
@@ -68,7 +68,7 @@ import Synchronization
         @inline(__always) get { unsafe parts.pointee.granuleBitCount }
     }
 
-    /// The packed stamp up to which entries may be flushed and still in the index; a reader asks before it looks for one.
+    /// The packed timestamp up to which flushed entries may still be in the index; a reader loads it before its look-up.
     var unsweptFence: UInt64 {
         @inline(__always) get { unsafe parts.pointee.unsweptFence.load(ordering: .acquiring) }
         nonmutating set { unsafe parts.pointee.unsweptFence.store(newValue, ordering: .releasing) }
@@ -77,7 +77,7 @@ import Synchronization
     /// Whether an entry was ever evicted, or refused for lack of room.
     var hasEvicted: Bool { evictedStamp != 0 }
 
-    /// The greatest packed stamp of such an entry.
+    /// The greatest packed timestamp of an entry that was evicted or refused.
     var evictedStamp: UInt64 { unsafe parts.pointee.evictedStamp.load(ordering: .relaxed) }
 
     func noteEviction(of stamp: UInt64) {
@@ -103,7 +103,7 @@ import Synchronization
     func entry(at reference: EntryReference) -> Entry {
         let number = reference.rawValue &>> granuleBitCount
         let granule = unsafe reference.rawValue & parts.pointee.granuleMask
-        // References name places of pages in use; a page is released only when nobody can see an entry in it.
+        // Safe because references name places in pages in use, and a page is released only when no reader can see its entries.
         return unsafe Entry(
             at: entryPages[Int(number)].unsafelyUnwrapped + Int(granule) &* SizeClasses.granuleByteCount)
     }
@@ -118,8 +118,8 @@ import Synchronization
 
     /// Looks for a key everywhere, for a registered reader who does not hold the lock.
     ///
-    /// A reference that moves is in its new lane before it leaves the old one, and the move is counted in between. So it can be
-    /// overlooked only if the count changes meanwhile, and a writer that stands still keeps nobody waiting.
+    /// A moving reference is written to its new lane before it leaves the old one, and ``sequence`` is advanced in between. So a
+    /// reader can miss it only if the sequence changes meanwhile, and a descheduled writer does not block readers.
     @inline(__always)
     func lookAgain(for key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> SecondLook {
         for _ in 0..<Self.maximumLookCount {
@@ -132,7 +132,7 @@ import Synchronization
         return .unsettled
     }
 
-    /// What a reader notes before it looks for a key.
+    /// The counter that a reader loads before a look-up, to detect concurrent moves with ``isSteady(since:)``.
     var sequence: UInt64 {
         @inline(__always) get { unsafe parts.pointee.sequence.load(ordering: .acquiring) }
     }
@@ -181,12 +181,12 @@ import Synchronization
     /// Tells readers that references are in new lanes, and about to leave the old ones.
     func countMove() { unsafe parts.pointee.sequence.store(sequence + 2, ordering: .releasing) }
 
-    /// Lets all readers ask under the lock, until ``endJointUpdate()``.
+    /// Makes all readers take the lock, until ``endJointUpdate()``.
     func beginJointUpdate() { unsafe parts.pointee.sequence.store(sequence | 1, ordering: .releasing) }
 
     func endJointUpdate() { unsafe parts.pointee.sequence.store((sequence + 1) & ~1, ordering: .releasing) }
 
-    /// Lets readers who miss this key ask under the lock, until ``endHiding()``.
+    /// Makes readers that miss this key retry under the lock, until ``endHiding()``.
     func beginHiding(_ fingerprint: KeyFingerprint) {
         unsafe parts.pointee.hiddenHash.store(fingerprint.hash | 1, ordering: .releasing)
     }

@@ -48,7 +48,7 @@ extension EntryArena {
         return reference(page: number, placeIndex: placeIndex)
     }
 
-    /// Frees a place that nobody can see any more, and its page when that becomes empty.
+    /// Frees a place that no reader can see any more, and its page if that becomes empty.
     mutating func free(_ reference: EntryReference, budget: inout MemoryBudget) {
         let number = pageNumber(of: reference)
         precondition(pages[number].occupiedCount > 0, "the place \(reference.rawValue) is freed twice")
@@ -64,8 +64,8 @@ extension EntryArena {
         releaseDetached(number, budget: &budget)
     }
 
-    /// Takes no more entries into a page, which goes when its last place is freed; does nothing and returns `false` unless
-    /// its entries fit into other pages of its class.
+    /// Stops allocating from a page, so that the page is released with its last place; does nothing and returns `false` unless its
+    /// entries fit into other pages of its class.
     mutating func beginEvacuation(ofPage number: Int) -> Bool {
         guard pages[number].use == .places else { return false }
         let freeCount = classStates[sizeClass(ofPage: number)].freeCount - freePlaceCount(ofPage: number)
@@ -77,7 +77,7 @@ extension EntryArena {
 
     private mutating func releaseDetached(_ number: Int, budget: inout MemoryBudget) {
         let size = byteCount(ofPage: pages[number])
-        // Nobody can see an entry in it any more.
+        // No reader can see an entry in the page any more.
         directory.entryPages.remove(number)
         pages[number] = PageRecord(nextPage: firstUnusedRecord)
         firstUnusedRecord = UInt32(number) + 1
@@ -97,7 +97,7 @@ extension EntryArena {
         return nil
     }
 
-    /// The same for all pages.
+    /// The next entry in any page that the index refers to, from `position` on, which is advanced past it.
     func nextEntry(from position: inout ArenaPosition) -> (Entry, EntryReference)? {
         while position.pageNumber < pageCount {
             if let next = nextEntry(inPage: position.pageNumber, from: &position.placeIndex) { return next }
@@ -142,7 +142,7 @@ extension EntryArena {
         (min(number, pages.count)..<pages.count).first { isWanted(pages[$0]) }
     }
 
-    /// The same, or else the first one before it.
+    /// The first page from `hand` on that satisfies `isWanted`, wrapping around at the end.
     func nextPage(from hand: Int, where isWanted: (PageRecord) -> Bool) -> Int? {
         firstPage(from: hand, where: isWanted) ?? firstPage(from: 0, where: isWanted)
     }
@@ -207,7 +207,7 @@ struct PagePlaces {
         return entry.marks.contains(.held) ? entry : nil
     }
 
-    /// Asks for the beginning of each place, because a walk would wait for one after the other.
+    /// Prefetches the start of each place, so that a walk does not wait for one cache miss after another.
     func prefetch() {
         for placeIndex in 0..<count { first.advanced(by: placeIndex &* stride).prefetch() }
     }

@@ -14,9 +14,9 @@ struct ArenaPosition {
 
 /// The memory in which one shard keeps its entries.
 ///
-/// Memory is taken from the system in pages, one at a time. A page holds places of one size class; an entry above
-/// the largest class gets a page of its own size. An empty page goes back at once, so memory follows the sizes
-/// that are written and does not stay with the class that had it first.
+/// Memory is allocated one page at a time. A page is divided into *places*: chunks of one size class, which hold one entry each. An
+/// entry above the largest class gets a page of its own size. An empty page is released at once, so memory follows the sizes that are
+/// written and does not stay with the class that had it first.
 ///
 /// Source: Bonwick, "The Slab Allocator" (USENIX 1994), with entries that can be moved because only the index
 /// refers to them.
@@ -34,7 +34,7 @@ struct EntryArena: ~Copyable {
     var pages = RawTable<PageRecord>()
     var classStates = RawTable<ClassState>()
     var firstUnusedRecord: UInt32 = 0
-    /// What pages, large entries and the tables take.
+    /// The bytes that pages, large entries and the tables take.
     var byteCount = 0
 
     /// Makes an arena that has no pages yet.
@@ -51,7 +51,7 @@ struct EntryArena: ~Copyable {
         removeAll(budget: &budget)
     }
 
-    /// Gives all pages back and begins anew; nobody may be reading.
+    /// Releases all pages and resets the arena; no reader may be active.
     mutating func removeAll(budget: inout MemoryBudget) {
         directory.entryPages.removeAll()
         pages = RawTable()
@@ -63,7 +63,7 @@ struct EntryArena: ~Copyable {
 
     var pageCount: Int { pages.count }
 
-    /// What the tables take, which do not shrink.
+    /// The bytes of the arena's tables, which never shrink.
     var tableByteCount: Int { classStates.byteCount + pages.byteCount + directory.entryPages.byteCount }
 
     /// What one more page of `byteCount` bytes costs, its record included.
@@ -84,13 +84,13 @@ struct EntryArena: ~Copyable {
         Int(pages[pageNumber(of: reference)].placeByteCount)
     }
 
-    /// What an entry costs with its part of its page, of the record of that, and of the index.
+    /// The bytes of an entry, including its share of its page, of the page's record and of the index.
     func grossByteCount(of reference: EntryReference) -> Int {
         let page = pages[pageNumber(of: reference)]
         return (byteCount(ofPage: page) + 96) / Int(page.placeCount) + 12
     }
 
-    /// Notes when an entry ends.
+    /// Records the entry's expiry or tombstone timestamp in its page's ``PageEnds``.
     @inline(__always)
     mutating func noteEnd(of entry: Entry, at reference: EntryReference) {
         guard entry.isTombstone || entry.expires else { return }

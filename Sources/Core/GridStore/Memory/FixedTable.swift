@@ -1,6 +1,6 @@
 /// A fixed number of values side by side, which stay where they are.
 ///
-/// Unlike an array it takes values that cannot be copied, and whoever knows where one lies need not count references.
+/// Unlike an array, it can hold noncopyable values, and access through a pointer to an element needs no reference counting.
 @safe struct FixedTable<Element: ~Copyable & Sendable>: ~Copyable, Sendable {
     /// Two cache lines, because processors fetch lines in pairs.
     private static var alignment: Int { 128 }
@@ -14,14 +14,14 @@
         let memory = UnsafeMutableRawPointer.allocate(
             byteCount: count * MemoryLayout<Element>.stride, alignment: Self.alignment)
         let elements = unsafe memory.bindMemory(to: Element.self, capacity: count)
-        // There is room for all of them.
+        // Safe because the allocation has room for `count` elements.
         for number in 0..<count { unsafe (elements + number).initialize(to: element(number)) }
         address = UInt(bitPattern: elements)
         self.count = count
     }
 
     deinit {
-        // All elements are initialised, and the memory was allocated above.
+        // Safe because all elements are initialised, and `init` allocated the memory.
         unsafe base.deinitialize(count: count)
         unsafe UnsafeMutableRawPointer(base).deallocate()
     }
@@ -37,7 +37,7 @@
         }
     }
 
-    /// Where an element lies, for as long as the table lives; nobody checks that there is one with this number.
+    /// A pointer to an element, valid as long as the table lives; release builds do not check `number`.
     @inline(__always)
     @unsafe func pointer(to number: Int) -> UnsafePointer<Element> {
         assert(number >= 0 && number < count, "element \(number) of \(count)")

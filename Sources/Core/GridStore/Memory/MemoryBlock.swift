@@ -3,17 +3,17 @@
 ///     offset  bytes
 ///          0      8   the size of the block before, zero for the first one of a region
 ///          8      8   the size of this block, and in its lowest two bits the use
-///         16          what is handed out; while the block is free, its neighbours on the shelf, 8 bytes each
+///         16          the payload; in a free block, the next and previous block of its free list, 8 bytes each
 ///
-/// Blocks lie side by side. Their sizes are whole granules, and what is handed out is aligned to them.
+/// Blocks are adjacent. Their sizes are whole granules, and their payloads are aligned to granules.
 @safe struct MemoryBlock {
     enum Use: UInt {
         case taken
         /// Taken, and a mapping of its own.
         case mapped
-        /// Free, and perhaps filled with memory.
+        /// Free, and possibly still backed by physical memory.
         case resident
-        /// Free, and the system has its memory back, except for that of its ends.
+        /// Free, and its physical memory was returned to the operating system, except at its two ends.
         case returned
     }
 
@@ -38,7 +38,7 @@
         (byteCount + granuleByteCount - 1) / granuleByteCount * granuleByteCount
     }
 
-    /// What is handed out.
+    /// The payload, which the pool hands out.
     var memory: UnsafeMutableRawPointer { unsafe pointer(toByteOffset: Self.headerByteCount) }
 
     /// The size, header included.
@@ -54,19 +54,19 @@
     /// The block before this one, if there is one.
     var preceding: MemoryBlock? { self[0] == 0 ? nil : MemoryBlock(at: address - self[0]) }
 
-    /// Gives the block a size and a use, and tells the block behind it.
+    /// Sets the block's size and use, and records the size in the following block's header.
     func set(byteCount: Int, _ use: Use) {
         self[8] = UInt(byteCount) | use.rawValue
         if use != .mapped { following[0] = UInt(byteCount) }
     }
 
-    /// The next one on the shelf.
+    /// The next block in the free list; see ``MemoryShelf``.
     var next: MemoryBlock? {
         get { self[16] == 0 ? nil : MemoryBlock(at: self[16]) }
         nonmutating set { self[16] = newValue?.address ?? 0 }
     }
 
-    /// The one before on the shelf.
+    /// The previous block in the free list.
     var previous: MemoryBlock? {
         get { self[24] == 0 ? nil : MemoryBlock(at: self[24]) }
         nonmutating set { self[24] = newValue?.address ?? 0 }

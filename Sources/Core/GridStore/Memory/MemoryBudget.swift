@@ -2,14 +2,14 @@
 struct MemoryBudget {
     private let reserve: MemoryReserve
     private var equalShareInBytes = 0
-    /// What the shard has of the store's limit.
+    /// The shard's current part of the store's limit.
     private(set) var limitInBytes: Int { didSet { updateHugeEntryByteCount() } }
-    /// Up to this limit the shard gets memory even from an empty reserve; others have it until then.
+    /// Up to this limit the shard gets memory even from an empty reserve; other shards may use that memory until it is needed.
     private(set) var guaranteeInBytes = 0
-    /// A larger entry is not kept twice while it is replaced: a 32nd of an equal share, and an eighth of what the shard has
-    /// or is guaranteed.
+    /// The size above which an entry is freed before its replacement is allocated: at most a 32nd of an equal share, and an eighth of
+    /// the shard's limit or guarantee.
     ///
-    /// Stored, because every write asks for it.
+    /// It is cached, because every write reads it.
     private(set) var hugeEntryByteCount = 0
     private(set) var usedByteCount = 0
     /// The most that was ever used at a time.
@@ -20,7 +20,7 @@ struct MemoryBudget {
         self.reserve = reserve
     }
 
-    /// What the limit would be if the shard took all that no other has, or all that it is guaranteed.
+    /// The limit if the shard took the whole reserve, or its guarantee if that is more.
     var reachableLimitInBytes: Int {
         min(
             max(limitInBytes + max(0, reserve.byteCount), guaranteeInBytes),
@@ -73,13 +73,12 @@ struct MemoryBudget {
         peakByteCount = max(peakByteCount, usedByteCount)
     }
 
-    /// Gives `byteCount` bytes back.
     mutating func giveBack(_ byteCount: Int) {
         precondition(byteCount <= usedByteCount, "\(byteCount) of \(usedByteCount) bytes given back")
         usedByteCount -= byteCount
     }
 
-    /// Lowers the limit as far as the memory is not in use, down to `byteCount` at most; returns by how much.
+    /// Returns unused memory to the reserve by lowering the limit, but not below `byteCount`; returns by how much.
     @discardableResult
     mutating func release(downTo byteCount: Int) -> Int {
         let surplus = limitInBytes - max(byteCount, usedByteCount)

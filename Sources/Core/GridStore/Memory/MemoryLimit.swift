@@ -4,13 +4,13 @@ import Synchronization
 
 /// How shards share the memory limit of their store.
 ///
-/// A shard takes what it needs from the reserve, a page at a time. What it does not need any more goes back with each sweep.
-/// When the reserve is empty, a shard evicts within what it has, and after each round of sweeping the one in which entries have
-/// to go soonest gets a few pages of another. So entries stay about as long as if all shards were one.
+/// A shard takes memory from the reserve a page at a time, and each sweep returns its unused memory. When the reserve is empty, a
+/// shard evicts within its own memory, and after each sweep round the shard with the highest eviction rate gets a few pages of
+/// another shard. So entries stay about as long as if all shards were one.
 ///
-/// No memory is held back for a shard. Up to its guarantee, which has room for the largest value, a shard overdraws an empty
-/// reserve instead of evicting. The writer repays that from other shards after it has unlocked its own. So does a shard whose entries are pinned,
-/// beyond its guarantee; if no other shard can repay that, the store stays above its limit and its ``Admission`` refuses writes.
+/// No memory is held back for a shard. Up to its guarantee, which has room for the largest value, a shard overdraws an empty reserve instead
+/// of evicting. The writer repays the overdraft from other shards after unlocking its own. A shard with pinned entries also overdraws beyond
+/// its guarantee; if no other shard can repay that, the store stays above its limit and ``Admission`` refuses writes.
 ///
 /// A lowered limit may leave each shard less than the largest value takes. A shard then borrows the room for such a value from the others.
 struct MemoryLimit: ~Copyable, Sendable {
@@ -22,7 +22,7 @@ struct MemoryLimit: ~Copyable, Sendable {
     /// The part of the limit that is for other things than entries and their index.
     private let asideByteCount = Locked(0)
     private let wantedAside = Atomic(0)
-    /// The shard that was asked last for memory that it can do without: they take turns.
+    /// The shard that last gave memory to another one; shards take turns.
     private let giverIndex = Atomic(0)
 
     /// Takes charge of shards that were each given an equal share of `limitInBytes`.
@@ -32,13 +32,13 @@ struct MemoryLimit: ~Copyable, Sendable {
         self.reserve = reserve
         limit = Atomic(limitInBytes)
         greatestLimit = Atomic(limitInBytes)
-        // What cannot be divided evenly.
+        // The remainder of the division into equal shares goes to the reserve.
         reserve.add(limitInBytes % shards.count)
     }
 
     var limitInBytes: Int { limit.load(ordering: .relaxed) }
 
-    /// What other things than entries and their index ask of the limit.
+    /// The bytes of the limit that are requested for things other than entries and their index.
     var wantedAsideByteCount: Int { wantedAside.load(ordering: .relaxed) }
 
     /// The highest limit that there was.
@@ -59,7 +59,7 @@ struct MemoryLimit: ~Copyable, Sendable {
         for shard in shards {
             shard.withLock { state in
                 state.table.releaseMemory()
-                // Whoever changes the limit meanwhile wants another one.
+                // Reads the limit again, because another thread may have changed it meanwhile.
                 state.table.setEqualShare(limitInBytes / shards.count)
             }
         }
@@ -81,7 +81,7 @@ struct MemoryLimit: ~Copyable, Sendable {
         if reserve.byteCount >= 0 { reserve.forgetUnpaid() }
     }
 
-    /// Evicts for what shards have overdrawn, if anything; follows whatever may take memory, and no shard may be locked.
+    /// Repays any overdraft by evicting; call it after every operation that may allocate, with no shard locked.
     @inline(__always)
     func repayOverdraft(at now: WallTime) {
         if _slowPath(reserve.hasOverdraft) { repay(at: now) }
@@ -138,7 +138,7 @@ struct MemoryLimit: ~Copyable, Sendable {
         }
     }
 
-    /// Lets every shard give up the same part of what it can spare, so that the reserve is not below zero any more.
+    /// Takes the same fraction of its spare memory from every shard, until the reserve is no longer negative.
     private func refillReserve(at now: WallTime) {
         let spare = shards.sum { $0.table.spareByteCount }
         // In 1,024ths.
@@ -152,7 +152,7 @@ struct MemoryLimit: ~Copyable, Sendable {
         }
     }
 
-    /// Lets the shard in which entries have to go soonest have a little of another one, in which they stay at least twice as long.
+    /// Moves a little memory to the shard with the highest eviction rate, from a shard with less than half that rate.
     func exchange(at now: WallTime) {
         let pressures = shards.map { shard in shard.withLock { $0.takePressure() } }
         var taker = 0

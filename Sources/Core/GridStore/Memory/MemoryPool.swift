@@ -1,26 +1,25 @@
 private import CGridMemory
 import GridCollections
 
-/// The memory of a store: what its pages and large entries are cut from.
+/// The allocator for a store's pages and large entries.
 ///
-/// It takes address space from the system, a region at a time, and cuts blocks from it. Free neighbours become one block. All
-/// shards share it, so what one has given up serves the next one that needs memory, whichever thread comes. The allocator of the
-/// system keeps freed memory for the thread that had asked for it, and a store that is written to by several threads in turn grows to
-/// several times its limit.
+/// It maps address space a region at a time, cuts blocks from it, and coalesces free neighbours. All shards share it, so memory that
+/// one shard frees serves the next one, on any thread. The system allocator keeps freed memory for the thread that allocated it, so
+/// with that allocator a store that several threads write to in turn would grow to several times its limit.
 ///
 /// Source: Knuth, "The Art of Computer Programming", volume 1, section 2.5, for blocks that know their neighbours.
 final class MemoryPool: Sendable {
     static let regionByteCount = 32 << 20
     /// Larger blocks are mapped on their own.
     private static let largestByteCount = regionByteCount / 4
-    /// How much the system gets back at a time, about: that takes it a millisecond.
+    /// About how many bytes one call returns to the operating system, which takes it a millisecond.
     static let returnedByteCount = 16 << 20
 
     private let shelves = Locked(MemoryShelves())
 
     deinit {
         shelves.withLock { shelves in
-            // Nobody is left who could have memory of the store.
+            // Safe because the store is gone, so nothing refers to the regions.
             for region in shelves.regions { unsafe grid_unmap(region.start, Self.regionByteCount) }
         }
     }
@@ -30,7 +29,7 @@ final class MemoryPool: Sendable {
         let size = MemoryBlock.rounded(MemoryBlock.headerByteCount + byteCount)
         guard size > Self.largestByteCount else {
             let (block, hasSurplus) = shelves.withLock { ($0.take(byteCount: size), $0.hasSurplus) }
-            // Until the next sweep, the holes that smaller blocks have left would add up.
+            // Returns memory now, or the holes that smaller blocks have left would add up until the next sweep.
             if hasSurplus { _ = giveBack(byteCount: size) }
             return unsafe block.memory
         }
@@ -39,7 +38,7 @@ final class MemoryPool: Sendable {
         return unsafe block.memory
     }
 
-    /// Takes back what was handed out.
+    /// Frees memory that ``allocate(byteCount:)`` returned.
     @unsafe func free(_ memory: UnsafeMutableRawPointer) {
         let block = unsafe MemoryBlock(of: memory)
         if block.use == .mapped {
@@ -61,7 +60,7 @@ final class MemoryPool: Sendable {
     func giveBack(byteCount wanted: Int = returnedByteCount) -> Bool {
         var byteCount = 0
         while byteCount < wanted {
-            // Meanwhile nobody else has the block, and nobody waits.
+            // The block counts as taken meanwhile, so the system call is safe without holding the lock.
             guard let block = shelves.withLock({ $0.takeResident() }) else { return false }
             byteCount += block.byteCount
             unsafe grid_give_back(block.memory, block.byteCount - MemoryBlock.headerByteCount)

@@ -5,7 +5,7 @@ private import CGridMemory
     // Memory safety: the beginning of a mapping.
     private let address: UInt
 
-    /// Takes a region from the system, which gives memory to it when it is written to.
+    /// Maps a region, which the operating system backs with memory when it is first written to.
     init(byteCount: Int) {
         guard let start = unsafe grid_map(byteCount) else {
             preconditionFailure("the system has no \(byteCount) bytes for the store")
@@ -18,7 +18,7 @@ private import CGridMemory
         address = block.address - Self.offset
     }
 
-    /// Lets what the first block hands out be aligned.
+    /// The offset of the first block, chosen so that its payload is aligned.
     private static var offset: UInt { UInt(MemoryBlock.granuleByteCount - MemoryBlock.headerByteCount) }
 
     var start: UnsafeMutableRawPointer? { unsafe UnsafeMutableRawPointer(bitPattern: address) }

@@ -5,9 +5,9 @@ import Synchronization
 /// A shard that needs more than it has takes it from here, and what it does not need any more comes back with the next sweep.
 final class MemoryReserve: Sendable {
     private let rest = Atomic<Int>(0)
-    /// What was overdrawn, and nobody has undertaken to repay.
+    /// The overdrawn bytes that no writer has started to repay.
     private let overdraft = Atomic<Int>(0)
-    /// What was overdrawn and could not be repaid, since the reserve was last seen to be in order.
+    /// The overdrawn bytes that could not be repaid since the reserve was last seen to be non-negative.
     private let unpaid = Atomic<Int>(0)
 
     /// By how much the store exceeds its limit because nothing more could be evicted.
@@ -35,10 +35,10 @@ final class MemoryReserve: Sendable {
         return false
     }
 
-    /// Takes `byteCount` bytes that are not there.
+    /// Takes `byteCount` bytes even if the reserve becomes negative, and records them as an overdraft.
     func overdraw(_ byteCount: Int) {
         add(-byteCount)
-        // Who takes the overdraft over sees that the bytes are missing.
+        // Release ordering, so that the thread that takes over the overdraft also sees the lowered reserve.
         overdraft.add(byteCount, ordering: .releasing)
     }
 

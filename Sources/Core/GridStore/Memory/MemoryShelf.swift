@@ -1,8 +1,8 @@
-/// Free blocks, by their size.
+/// Free lists of blocks, one for each size class.
 ///
 /// Sizes are divided into classes as those of places are; see ``SizeClasses``.
 struct MemoryShelf {
-    /// So many blocks of about the right size are looked at before a larger one is cut.
+    /// How many blocks of the matching class are examined before a larger block is split.
     private static let patience = 8
 
     /// The address of the first block of each class, or zero.
@@ -46,7 +46,7 @@ struct MemoryShelf {
         if firsts[number] == 0 { filled[number / 64] &= ~(1 << UInt64(number % 64)) }
     }
 
-    /// Takes a block that is not smaller, if possible not much larger.
+    /// Takes a block of at least `byteCount` bytes, if possible not much larger.
     mutating func take(byteCount: Int) -> MemoryBlock? {
         let number = Self.number(forByteCount: byteCount)
         var candidate = first(number)
@@ -63,7 +63,7 @@ struct MemoryShelf {
         return block
     }
 
-    /// Takes one of the largest blocks, unless it is smaller.
+    /// Takes a block of the largest class that has any, unless that block is smaller than `byteCount`.
     mutating func takeLargest(notBelow byteCount: Int) -> MemoryBlock? {
         guard let index = filled.lastIndex(where: { $0 != 0 }),
             let block = first(index * 64 + 63 - filled[index].leadingZeroBitCount),

@@ -5,13 +5,13 @@ struct MemoryShelves: ~Copyable {
     private static let toleratedByteCount = 2 << 20
 
     private(set) var regions: [MemoryRegion] = []
-    /// Blocks that may be filled with memory, which are taken first.
+    /// The free blocks that may still be backed by physical memory; they are used first.
     private var resident = MemoryShelf(largestByteCount: MemoryPool.regionByteCount)
     private var returned = MemoryShelf(largestByteCount: MemoryPool.regionByteCount)
-    /// What the resident blocks have that are worth giving back.
+    /// The bytes of the resident free blocks that are large enough to return to the operating system.
     private var idleByteCount = 0
     private var takenByteCount = 0
-    /// The most that was taken since nothing was idle.
+    /// The peak of `takenByteCount` since there were last no idle blocks.
     private var peakByteCount = 0
 
     /// Whether idle blocks make the pool larger than it ever had to be: they are too small for what is asked for now.
@@ -19,7 +19,7 @@ struct MemoryShelves: ~Copyable {
         takenByteCount + idleByteCount > peakByteCount + peakByteCount / 64 + Self.toleratedByteCount
     }
 
-    /// Takes a block, and leaves what is too much of it.
+    /// Takes a block of `byteCount` bytes, and puts the remainder of a larger one back on its free list.
     mutating func take(byteCount: Int) -> MemoryBlock {
         let block = resident.take(byteCount: byteCount) ?? returned.take(byteCount: byteCount) ?? newRegion()
         let (use, rest) = (block.use, block.byteCount - byteCount)

@@ -1,12 +1,12 @@
 import Synchronization
 
-/// Pages of memory by their numbers, which it owns; it can be read while it grows.
+/// A table that owns pages of memory and finds them by number; it can be read while it grows.
 ///
-/// Only whoever holds the shard's lock writes. A table that has become too small stays until the end, for a reader may be in
-/// it; all of them together take less than the current one.
+/// Only the holder of the shard's lock writes. An outgrown table is not freed, because a reader may still be using it; all outgrown
+/// tables together are smaller than the current one.
 @safe struct PageDirectory: ~Copyable {
     // Memory safety: `table` is zero or the address of a table: its capacity, the address of the table before it, then
-    // one address for each page, zero for those that are not there. Tables go only when nobody reads any more.
+    // one address for each page, or zero for a missing page. Tables are freed only when no reader is left.
     private let table = Atomic<UInt>(0)
     private let memory: MemoryPool
 
@@ -33,9 +33,9 @@ import Synchronization
     /// - Precondition: there is none with this number, which is at most one more than the greatest so far.
     func add(_ number: Int, byteCount: Int) { unsafe set(number, to: memory.allocate(byteCount: byteCount)) }
 
-    /// Gives a page back; nobody may be reading it.
+    /// Frees a page, which no thread may be reading.
     func remove(_ number: Int) {
-        // Allocated by `add`.
+        // Safe because `add` allocated the page from this pool.
         if let page = unsafe self[number] { unsafe memory.free(page) }
         unsafe set(number, to: nil)
     }
@@ -62,10 +62,10 @@ import Synchronization
         number < capacity ? 0 : Self.byteCount(capacity: nextCapacity)
     }
 
-    /// Gives all pages back; nobody may be reading.
+    /// Frees all pages and tables; no reader may be active.
     func removeAll() {
         for number in 0..<capacity {
-            // Allocated by `add`.
+            // Safe because `add` allocated the page from this pool.
             if let page = unsafe self[number] { unsafe memory.free(page) }
         }
         var address = table.load(ordering: .relaxed)

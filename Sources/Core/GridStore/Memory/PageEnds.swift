@@ -1,7 +1,7 @@
-/// What time ends on a page: when the first value expires, and which deletion is the first to be forgotten.
+/// The earliest expiry and the oldest tombstone on a page, which tell the sweep when to visit the page.
 ///
-/// The two are kept apart because deletions are forgotten when they have become old enough or when the store is told that
-/// nothing older can come, and nobody knows before which of them is first.
+/// The two are separate because a tombstone is dropped either after its grace period or once the ``DeletionHorizon`` passes it, so
+/// its removal time is not known in advance.
 struct PageEnds: BitwiseCopyable {
     /// No value of the page expires before, in milliseconds of the wall clock.
     var expiry = UInt64.max
@@ -21,13 +21,13 @@ struct PageEnds: BitwiseCopyable {
         self = PageEnds(expiry: min(expiry, other.expiry), deletion: min(deletion, other.deletion))
     }
 
-    /// Whether the entry has ended when everything has that ends by these bounds.
+    /// Whether the entry's expiry, or its timestamp if it is a tombstone, is at or before these bounds.
     @inline(__always)
     func covers(_ entry: Entry) -> Bool {
         entry.isTombstone ? entry.timestamp <= deletion : entry.expires && entry.endMilliseconds <= expiry
     }
 
-    /// Whether something has ended when everything has that ends by `bounds`.
+    /// Whether the page may hold an entry that `bounds` cover.
     func isReached(by bounds: PageEnds) -> Bool {
         expiry <= bounds.expiry || deletion <= bounds.deletion
     }

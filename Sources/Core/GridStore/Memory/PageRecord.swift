@@ -11,7 +11,7 @@ struct PageRecord: BitwiseCopyable {
         case evacuated
     }
 
-    /// Until then no sweep needs to look.
+    /// The bounds before which a sweep can skip the page.
     var ends = PageEnds()
     /// The earliest stamp, packed, of a collection here that has many removal records; the greatest number for none.
     var removals = UInt64.max
@@ -21,7 +21,7 @@ struct PageRecord: BitwiseCopyable {
     var sizeClass: UInt8 = 0
     /// How many places the page has.
     var placeCount: UInt16 = 0
-    /// How many places are taken, by entries or by what readers may still look at.
+    /// How many places are taken, by entries or by retired entries that readers may still see.
     var occupiedCount: UInt16 = 0
     /// How many places have been handed out since the page was made; the rest was never touched.
     var usedCount: UInt16 = 0
@@ -29,7 +29,7 @@ struct PageRecord: BitwiseCopyable {
     ///
     /// Places are chained through their memory.
     var firstFree: UInt16 = 0
-    /// A bit for each key space with an account that may have values here.
+    /// A bit for each key space that may have values here, among those that the ``KeySpaceLedger`` tracks.
     var keySpaces: UInt16 = 0
     /// Neighbours among the pages of the class that have a free place, plus one; zero at the ends.
     var nextPage: UInt32 = 0

@@ -14,7 +14,7 @@
     /// Makes a table of `count` equal elements, with no room for more.
     init(repeating element: Element, count: Int) {
         let base = UnsafeMutablePointer<Element>.allocate(capacity: count)
-        // All of the allocated memory is initialised.
+        // Safe because exactly `count` elements were allocated.
         unsafe base.initialize(repeating: element, count: count)
         unsafe self.base = unsafe base
         self.count = count
@@ -22,7 +22,7 @@
     }
 
     deinit {
-        // The memory was allocated by `append`, and elements need no deinitialisation.
+        // Safe because this table allocated the memory, and elements need no deinitialisation.
         unsafe base?.deallocate()
     }
 
@@ -39,7 +39,7 @@
     @inline(__always)
     mutating func append(_ element: Element) {
         if count == capacity { grow() }
-        // `grow` has made room for one more element.
+        // Safe because `grow` has made room for one more element.
         unsafe (base.unsafelyUnwrapped + count).initialize(to: element)
         count += 1
     }
@@ -58,12 +58,12 @@
     subscript(index: Int) -> Element {
         @inline(__always) get {
             precondition(index >= 0 && index < count, "row \(index) of \(count)")
-            // The index was checked, and rows below `count` are initialised.
+            // Safe because the index was checked, and rows below `count` are initialised.
             return unsafe base.unsafelyUnwrapped[index]
         }
         @inline(__always) _modify {
             precondition(index >= 0 && index < count, "row \(index) of \(count)")
-            // The index was checked, and rows below `count` are initialised.
+            // Safe because the index was checked, and rows below `count` are initialised.
             yield unsafe &base.unsafelyUnwrapped[index]
         }
     }
@@ -72,7 +72,7 @@
     private mutating func grow() {
         let larger = UnsafeMutablePointer<Element>.allocate(capacity: nextCapacity)
         if let base = unsafe base {
-            // Both point to at least `count` elements and do not overlap.
+            // Safe because both buffers hold at least `count` elements and do not overlap.
             unsafe larger.update(from: base, count: count)
             unsafe base.deallocate()
         }

@@ -1,4 +1,4 @@
-/// Which slot sizes entries are rounded up to, in granules of 16 bytes.
+/// The allocation sizes that entries are rounded up to, in granules of 16 bytes.
 ///
 /// Up to 64 granules (1 KiB) every granule count is a class of its own; above, each doubling is cut into sixteen
 /// classes, so rounding wastes 3 % on average. A class is named by a small integer, growing with the size.
@@ -32,7 +32,7 @@ struct SizeClasses {
         return 64 + (exponent - 6) * 16 + (granules - 1 << exponent + step - 1) / step
     }
 
-    /// The slot size of a class.
+    /// The size of a class's places, in granules.
     static func granules(ofClass sizeClass: Int) -> Int {
         guard sizeClass > 64 else { return sizeClass }
         let exponent = 6 + (sizeClass - 65) / 16

@@ -40,14 +40,14 @@ struct HotKeys: ~Copyable {
     private var keys: [[UInt8]] = []
     private var noteCount = 0
 
-    /// Whether the read with this number is noted, which is one of 64.
+    /// Whether the read with this number is sampled, which one in 64 is.
     ///
-    /// Multiples of the golden ratio decide: they fall into a sixty-fourth of the circle at changing distances. So the keys of a
-    /// program that reads them in turn are all noted, however many they are.
+    /// Multiples of the golden ratio select the reads at irregular intervals. So a program that reads its keys in a cycle has all of
+    /// them sampled, whatever the length of the cycle.
     @inline(__always)
     static func isNoted(_ number: UInt64) -> Bool { (number &* 0x9E37_79B9_7F4A_7C15) &>> 58 == 0 }
 
-    /// Notes that `key` was read.
+    /// Counts a sampled read of `key`.
     mutating func note(_ key: Span<UInt8>, hash: UInt64) {
         guard key.count <= Self.maximumKeyByteCount else { return }
         noteCount += 1
@@ -64,7 +64,7 @@ struct HotKeys: ~Copyable {
             counters[index].count += 1
             return
         }
-        // What the sketch is expected to have from other keys does not count.
+        // Subtracts the expected contribution of other keys to the sketch's cells.
         let counter = Counter(hash: hash, count: estimate - noteCount / Self.width)
         guard counters.count == Self.capacity else {
             counters.append(counter)

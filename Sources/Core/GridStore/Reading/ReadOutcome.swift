@@ -8,7 +8,7 @@ enum ReadOutcome {
     case deleted
     case expired
 
-    /// Judges the entry that was found, if one was, and marks a live one as used.
+    /// Classifies the result of a look-up, and marks a live entry as used.
     @inline(__always)
     init(reading entry: Entry?, _ fences: @autoclosure () -> TagFences, _ hasPassed: (WallTime) -> Bool) {
         guard let entry else {

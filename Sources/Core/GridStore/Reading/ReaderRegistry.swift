@@ -1,14 +1,14 @@
 private import CGridMemory
 import Synchronization
 
-/// Who is reading a store without a lock, and where.
+/// Tracks which threads are reading which shards of a store without a lock.
 ///
-/// A reader may look at the entries of a shard for as long as it is registered there. Memory that nothing refers to any more is
-/// therefore used again only after everybody has left who was registered then; see ``GracePeriod``.
+/// A reader may access the entries of a shard for as long as it is registered there. So unreachable memory is reused only after all
+/// readers that were registered when it became unreachable have left; see ``GracePeriod``.
 ///
-/// Every thread has a record of its own, so registering is writing one word, and readers do not slow each other down. A
-/// processor may begin to read before it has written that word. It is the writers who see to the order, by a fence in all
-/// threads: there are far fewer of those than reads. Threads beyond the first 64 have no record and read within the lock.
+/// Every thread has its own record, so registering writes one word, and readers do not slow each other down. A processor may perform
+/// the look-up before that write is visible. Writers enforce the order with a memory fence on all threads (`membarrier`), which is
+/// needed far less often than reads occur. Threads beyond the first 64 have no record and read under the lock.
 ///
 /// With a seqlock, copying a value during a write would be a data race, and the store could never unmap a page that a reader
 /// might be in. Shared epoch counters and reader-writer locks would add an atomic update to every read.
@@ -34,14 +34,14 @@ final class ReaderRegistry: Sendable {
     /// Registers the running thread as a reader of a shard; everything that it finds there from now on stays in place until it
     /// leaves.
     ///
-    /// - Returns: `nil` when too many threads are about; read within the lock then.
+    /// - Returns: `nil` if all records are in use; the caller must then read under the lock.
     /// - Precondition: the thread is not registered.
     func enter(shard number: Int) -> Registration? {
         if let registration = enterAgain(shard: number) { return registration }
         let thread = Int(grid_thread_number())
         guard thread < grid_thread_number_count else { return nil }
         if records[thread].place.load(ordering: .relaxed) == 0 {
-            // Whoever does not see the bit yet has made its changes before this thread reads.
+            // A writer that does not see this bit yet has made its changes before this thread reads.
             knownThreads.bitwiseOr(1 << UInt64(thread), ordering: .relaxed)
             records[thread].isFencedByOthers.store(Self.canFenceOthers, ordering: .relaxed)
         }
@@ -49,7 +49,7 @@ final class ReaderRegistry: Sendable {
         return unsafe Registration(records.pointer(to: thread), shard: number)
     }
 
-    /// The same for a thread that has been here before and needs no fence; `nil` for any other.
+    /// The fast path of ``enter(shard:)`` for a known thread that needs no fence of its own; `nil` for any other thread.
     @inline(__always)
     func enterAgain(shard number: Int) -> Registration? {
         let record = unsafe records.pointer(to: Int(grid_known_thread_number()))
@@ -73,14 +73,14 @@ final class ReaderRegistry: Sendable {
 
 // MARK: - Waiting for readers
 
-/// The time until nobody sees any more what had been taken out of the index of a shard when it began.
+/// An RCU grace period, which ends when no reader can see the entries that had left a shard's index before it began.
 struct GracePeriod {
     fileprivate let shardNumber: Int
     /// How many fences had begun before; any later one counts.
     fileprivate let earlierFenceCount: UInt64
-    /// Whether there has been one, so that ``awaited`` is complete.
+    /// Whether such a fence has completed, so that ``awaited`` is complete.
     fileprivate var isFenced = false
-    /// Threads that were reading the shard then, and what their records said.
+    /// The threads that were reading the shard at the fence, with their ``ReaderRecord/place`` words.
     fileprivate var awaited: [(thread: Int, word: UInt64)] = []
 }
 
@@ -89,16 +89,16 @@ extension ReaderRegistry {
     func beginGracePeriod(inShard number: Int) -> GracePeriod {
         let ownPlace = records[Int(grid_known_thread_number())].place.load(ordering: .relaxed)
         precondition(ReaderRecord.isAway(ownPlace), "the store is changed by what it calls")
-        // The changes are there for all to see before the fences are counted.
+        // Makes the index changes visible to all threads before the fence count is read.
         atomicMemoryFence(ordering: .sequentiallyConsistent)
         return GracePeriod(
             shardNumber: number, earlierFenceCount: begunFenceCount.load(ordering: .sequentiallyConsistent))
     }
 
-    /// Whether a grace period is over; looks at its readers up to `patience` times.
+    /// Whether a grace period is over; polls its readers up to `patience` times.
     ///
-    /// A fence in all threads takes as long as several writes, and one is enough for all shards. Who is not in a hurry waits for
-    /// the fence of somebody who is.
+    /// A fence on all threads takes as long as several writes, and one serves all shards. So only an urgent caller runs one; the
+    /// other callers wait until an urgent one has.
     func hasPassed(_ period: inout GracePeriod, patience: Int, isUrgent: Bool) -> Bool {
         if !period.isFenced {
             let others = otherThreads
@@ -123,7 +123,7 @@ extension ReaderRegistry {
         return false
     }
 
-    /// Waits until everybody has left a shard who is registered there now.
+    /// Waits until all readers that are now registered in a shard have left it.
     ///
     /// Readers only copy, so they are gone in a moment, or as soon as the system lets them run.
     func waitForReaders(ofShard number: Int) {
@@ -131,19 +131,19 @@ extension ReaderRegistry {
         while !hasPassed(&period, patience: 1_024, isUrgent: true) { letOthersRun() }
     }
 
-    /// Lets the system run other threads, perhaps the reader that is waited for.
+    /// Yields the CPU, so that an awaited reader can run.
     func letOthersRun() { grid_yield() }
 
     /// Whether any thread but the running one has ever read the store.
     var hasOtherThreads: Bool { !otherThreads.isEmpty }
 
-    /// Who may be reading: whoever changes a shard is not.
+    /// The threads that may be reading: all known ones except the current thread, which is the writer.
     private var otherThreads: BitPositions<UInt64> {
         let own: UInt64 = 1 << UInt64(grid_thread_number())
         return BitPositions(bits: knownThreads.load(ordering: .sequentiallyConsistent) & ~own)
     }
 
-    /// Whether all threads have been fenced since so many fences had begun; sees to it when it is urgent.
+    /// Whether a fence on all threads has run after the first `earlierFenceCount` ones; runs one if `isUrgent`.
     private func hasFenced(since earlierFenceCount: UInt64, isUrgent: Bool) -> Bool {
         if !Self.canFenceOthers || endedFence.load(ordering: .acquiring) > earlierFenceCount { return true }
         guard isUrgent else { return false }

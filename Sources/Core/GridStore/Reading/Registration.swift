@@ -15,7 +15,7 @@ import Synchronization
         unsafe self.record = unsafe record
         let word = unsafe record.pointee.place.load(ordering: .relaxed)
         precondition(ReaderRecord.isAway(word), "the store is used by what it calls")
-        // Who sees this word instead of the one of the last departure must know what was read before that, too.
+        // Release ordering: a writer that sees this word instead of the one from `leave()` must also know that the previous visit is over.
         unsafe record.pointee.place.store(
             word &+ UInt64(truncatingIfNeeded: number &+ 1), ordering: .releasing)
         grid_fence_compiler()

@@ -1,8 +1,7 @@
 /// Places that the index refers to no more.
 ///
-/// A reader may still be looking at them, so they wait until everybody has left who was reading when they were given up. Then
-/// the latest ones stay at hand: an entry that replaces another takes its turn in one of them, and the pages of the arena
-/// need not be touched.
+/// A reader may still be using them, so they wait until all readers that were active at their retirement have left. The most recent
+/// ones are then cached: an entry that replaces another one reuses such a place, without touching the page records of the arena.
 struct RetiredPlaces: ~Copyable {
     /// A place, and the size class for which it can be used again; zero for none.
     struct Place: BitwiseCopyable {
@@ -10,18 +9,18 @@ struct RetiredPlaces: ~Copyable {
         let sizeClass: UInt32
     }
 
-    /// So few places are still in the processor's cache when they are used again.
+    /// The batch size without other readers: so few places are still in the CPU cache when they are reused.
     private static var dueCountAlone: Int { 16 }
-    /// So many share the cost of a fence in all threads.
+    /// The batch size with other readers: so many places share the cost of one fence on all threads.
     private static var dueCountAmongReaders: Int { 128 }
 
     private var dueCount = dueCountAlone
-    /// Those that came since the others were closed.
+    /// The places that were retired since the last grace period began.
     private var open = RawTable<Place>()
     /// Those that wait for the readers of ``gracePeriod``.
     private var closed = RawTable<Place>()
     private var gracePeriod: GracePeriod?
-    /// Those that nobody can see any more.
+    /// The places that no reader can see any more.
     private var unseen = RawTable<Place>()
     /// About how many bytes wait for readers.
     private(set) var waitingByteCount = 0
@@ -31,7 +30,7 @@ struct RetiredPlaces: ~Copyable {
 
     var isEmpty: Bool { open.isEmpty && closed.isEmpty && unseen.isEmpty }
 
-    /// Whether so many places were given up that readers should be asked whether they have left.
+    /// Whether enough places were retired to check whether their readers have left.
     var isDue: Bool { open.count >= dueCount }
 
     @inline(__always)
@@ -40,10 +39,10 @@ struct RetiredPlaces: ~Copyable {
         waitingByteCount += byteCount
     }
 
-    /// Whether more places than before are ready for ``popUnseen()``; asks the readers up to `patience` times.
+    /// Returns whether more places have become ready for ``popUnseen()``; polls the readers up to `patience` times.
     ///
-    /// When other threads read, and it is not urgent, places wait for the next call: until then another shard may have done
-    /// what this one needs.
+    /// If other threads read and the call is not urgent, the places wait for the next call. By then another shard may have run the
+    /// fence that this one needs.
     mutating func advance(
         _ readers: ReaderRegistry, ofShard shardNumber: Int, patience: Int, isUrgent: Bool
     ) -> Bool {
@@ -66,7 +65,7 @@ struct RetiredPlaces: ~Copyable {
         return true
     }
 
-    /// Lets those that came since the last time wait for the readers of now.
+    /// Begins a grace period for the places in `open`.
     private mutating func close(_ readers: ReaderRegistry, ofShard shardNumber: Int) {
         guard !open.isEmpty else { return }
         swap(&open, &closed)
@@ -86,11 +85,11 @@ struct RetiredPlaces: ~Copyable {
         return true
     }
 
-    /// Takes a place that nobody can see.
+    /// Takes a place that no reader can see.
     @inline(__always)
     mutating func popUnseen() -> EntryReference? { unseen.popLast()?.reference }
 
-    /// Takes the latest place that nobody can see, if it has the right size.
+    /// Takes the latest place that no reader can see, if it has the given size class.
     @inline(__always)
     mutating func popUnseen(ofClass sizeClass: Int) -> EntryReference? {
         unseen.last?.sizeClass == UInt32(truncatingIfNeeded: sizeClass) ? popUnseen() : nil
@@ -99,6 +98,6 @@ struct RetiredPlaces: ~Copyable {
     /// The place that the next entry is likely to get.
     var nextUnseen: EntryReference? { unseen.last?.reference }
 
-    /// Forgets all; nobody may be reading.
+    /// Forgets all places; no reader may be active.
     mutating func removeAll() { self = RetiredPlaces() }
 }

@@ -5,11 +5,11 @@ import Synchronization
 
 /// Reading values, which takes no lock, and finding the keys that are read most.
 ///
-/// Nearly every hit is the first entry that the key's tag leads to. That is tried first, in a straight line of few instructions, so
-/// that the processor begins with the next read while this one waits for memory. Everything else takes a second look.
+/// Nearly every hit is the first entry whose tag matches the key's. A short fast path tries that entry first, so that the processor
+/// can begin the next read while this one waits for memory. All other cases take a full look-up.
 final class StoreReader: Sendable {
     private let directories: FixedTable<DirectoryParts>
-    /// What the directories lead to.
+    /// The index tables that the directories point to.
     private let tables: FixedTable<TableParts>
     private let settings: ShardSettings
     private let shards: [LockedShard]
@@ -19,7 +19,7 @@ final class StoreReader: Sendable {
     private let hotKeys = Locked(HotKeys())
     private let isCounting = Atomic(true)
 
-    /// Takes over the directories that `shards` show.
+    /// Takes ownership of the directories that `shards` point to.
     init(
         _ directories: consuming FixedTable<DirectoryParts>, _ tables: consuming FixedTable<TableParts>,
         of shards: [LockedShard], _ settings: ShardSettings, _ shared: SharedLedgers
@@ -35,7 +35,7 @@ final class StoreReader: Sendable {
 
     @inline(__always)
     func directory(of slot: KeySlot) -> ShardDirectory {
-        // The table has an element for each shard.
+        // Safe because the table has an element for each shard.
         unsafe ShardDirectory(directories.pointer(to: settings.shardNumber(ofSlot: slot.index)))
     }
 
@@ -54,15 +54,15 @@ final class StoreReader: Sendable {
         let indices = fingerprints.indices
         let (firstTable, tableMask) = unsafe (tables.pointer(to: 0), settings.tableCount &- 1)
         for index in indices {
-            // The mask keeps the number below that of the tables.
+            // Safe because the mask keeps the index below the number of tables.
             let table = unsafe IndexTable(firstTable + (Int(fingerprints[index].slotIndex) & tableMask))
             let bucket = table.home(of: fingerprints[index].hash)
             bucket?.prefetch()
-            // There are no more fingerprints than buckets.
+            // Safe because there are no more fingerprints than buckets.
             unsafe buckets[unchecked: index] = bucket
         }
         for index in indices {
-            // As above.
+            // Safe because there are no more fingerprints than buckets.
             guard let bucket = unsafe buckets[unchecked: index] else { continue }
             directory(of: fingerprints[index].slot).likelyEntry(of: fingerprints[index], in: bucket)?
                 .prefetchAll()
@@ -84,7 +84,7 @@ final class StoreReader: Sendable {
         return result
     }
 
-    /// Calls `body` with the entry that the tag leads to if it is a live value of the key, as written; returns whether it is.
+    /// The fast path: calls `body` and returns `true` if the first entry with a matching tag is the key's live, uncompressed value.
     @inline(__always)
     func visitLikelyEntry(
         of key: Span<UInt8>, _ fingerprint: KeyFingerprint, expectsLabel: Bool = false,
@@ -129,14 +129,14 @@ final class StoreReader: Sendable {
         let directory = directory(of: fingerprint.slot)
         let number = settings.shardNumber(ofSlot: fingerprint.slotIndex)
         if let registration = readers.enter(shard: number) {
-            // A writer that holds the lock may wait for readers, so nobody asks for the lock before leaving.
+            // A writer that holds the lock may wait for readers, so this reader must leave before it takes the lock.
             defer { registration.leave() }
             let unsweptFence = directory.unsweptFence
             if case .settled(let entry) = directory.lookAgain(for: key, fingerprint),
                 entry?.isCollection != true
             {
                 let outcome = visit(entry, behind: unsweptFence)
-                // What has expired is removed, which takes the lock.
+                // An expired entry has to be removed, so that case continues under the lock.
                 if outcome != .expired || entry.flatMap({ end(of: $0, hasPassed) }) == nil {
                     count(outcome, of: key, fingerprint, registration)
                     if outcome == .absent { directory.evictions.noteMiss(ofKey: fingerprint.hash) }
@@ -155,7 +155,7 @@ final class StoreReader: Sendable {
         }
     }
 
-    /// When an expired entry came to its end; `nil` while its label keeps it.
+    /// When an expired entry became removable; `nil` while its label retains it.
     private func end(of entry: Entry, _ hasPassed: (WallTime) -> Bool) -> WallTime? {
         let end = WallTime(milliseconds: entry.endMilliseconds)
         return hasPassed(end) ? end : nil
@@ -171,7 +171,7 @@ final class StoreReader: Sendable {
         if _slowPath(outcome == .hit && HotKeys.isNoted(count)) { noteHotKey(key, fingerprint) }
     }
 
-    /// Notes one read of many; when another thread is about to do the same, this one is left out.
+    /// Adds a sampled read to the hot-key counts; skips it if another thread holds their lock.
     @inline(never)
     func noteHotKey(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) {
         hotKeys.withLockIfAvailable { hotKeys in hotKeys.note(key, hash: fingerprint.hash) }

@@ -4,22 +4,22 @@ import GridVersioning
 
 /// The entries of one shard: it keeps index, arena and all sums in step, and uses no place again that a reader may see.
 ///
-/// It has no policy: ``Shard`` decides what is written, and ``Evictor`` what goes.
+/// It has no policy: ``Shard`` decides what is written, and ``Evictor`` what is evicted.
 struct EntryTable: ~Copyable {
-    /// What the entries that are not plain values add up to.
+    /// Totals over the entries that are not plain values.
     struct Sums: Equatable {
         var tombstoneCount = 0
-        /// The places of tombstones.
+        /// The bytes of the places that hold tombstones.
         var tombstoneByteCount = 0
-        /// The places of newcomers.
+        /// The bytes of the places that hold entries on probation.
         var probationByteCount = 0
-        /// How many newcomers are not in the queue.
+        /// How many entries on probation are not in the probation queue.
         var unqueuedCount = 0
         var compressionSavedByteCount = 0
         var labelledCount = 0
-        /// The places of each ``TagIndexClass``, by its number.
+        /// The bytes of the places of each ``TagIndexClass``, by its number.
         var tagIndexByteCounts = SIMD8<Int>.zero
-        /// Plain values included.
+        /// The counts of expiring values, which include plain values.
         var expiring = ExpiringCounts()
 
         @inline(__always)
@@ -60,12 +60,12 @@ struct EntryTable: ~Copyable {
     private(set) var hasHeldTombstone = false
     private(set) var slotCounts: SlotCounts
     private(set) var scope = EvictionScope.allKeys
-    /// What the values cost that are outside of the scope.
+    /// The bytes of the values that the eviction policy does not allow to evict.
     private(set) var pinnedByteCount = 0
     /// Which of the store's shards this is.
     let number: Int
     private var retired = RetiredPlaces()
-    /// Whether key space 0 has an account like the others, which it gets with its first limit.
+    /// Whether the ``KeySpaceLedger`` tracks key space 0 too, which begins when that key space first gets a limit.
     private var accountsForSpaceZero = false
     /// Whether ordinary entries are counted, too: for digests, for key space 0, or because some are flushed or pinned.
     private var countsEveryEntry = false
@@ -85,12 +85,12 @@ struct EntryTable: ~Copyable {
 
     var liveEntryCount: Int { index.count - sums.tombstoneCount }
 
-    /// Whether the entry is still in memory only because the sweep has not come by.
+    /// Whether the entry was flushed and is only waiting for the sweep to remove it.
     @inline(__always)
     func isFlushed(_ entry: Entry) -> Bool { shared.fences.hides(entry, behind: directory.unsweptFence) }
 
     func fingerprint(of entry: Entry) -> KeyFingerprint {
-        // The key is read before anything moves.
+        // Safe because the entry stays in place while the key is read.
         settings.fingerprint(of: unsafe entry.keyBytes.span, in: KeySlot(index: entry.slotIndex))
     }
 
@@ -166,8 +166,8 @@ struct EntryTable: ~Copyable {
         count(location.entry, at: location.reference)
     }
 
-    /// Drops the value of an expired entry, and keeps its version until no older one can come; returns `false` when
-    /// there is no memory for that without eviction, or tombstones have their part already.
+    /// Replaces an expired entry with a tombstone of its version; returns `false` if that would need an eviction, or if tombstones
+    /// have reached their share of the memory.
     mutating func turnIntoTombstone(_ entry: Entry, at reference: EntryReference) -> Bool {
         let byteCount = Entry.byteCount(
             keyByteCount: entry.keyByteCount, storedByteCount: 0, encoding: .raw)
@@ -182,7 +182,7 @@ struct EntryTable: ~Copyable {
         return true
     }
 
-    /// Ends the probation of an entry.
+    /// Promotes an entry, which ends its probation.
     mutating func establish(_ entry: Entry, at reference: EntryReference) {
         if entry.marks.contains(.unqueued) { sums.unqueuedCount -= 1 }
         entry.remove([.newcomer, .unqueued])
@@ -200,7 +200,7 @@ struct EntryTable: ~Copyable {
         let location = location(of: reference, known ?? fingerprint(of: arena.entry(at: reference)))
         let slot = location.entry.slotIndex
         index.remove(at: location)
-        // Before the place is given up: when it can be used again, nobody looks at merged buckets any more either.
+        // Merges before the place is retired, so that the place's grace period also covers the merged buckets.
         for _ in 0..<2 where index.shouldMerge(near: slot) { index.mergeLast(near: slot) }
         slotCounts.add(-1, toSlot: slot)
         recallCopies(of: location.entry)
@@ -210,7 +210,7 @@ struct EntryTable: ~Copyable {
 
     /// Removes and frees an entry that is too large to be held twice.
     ///
-    /// Readers who miss it ask under the lock, until `directory.endHiding()`.
+    /// Readers that miss the entry retry under the lock, until `directory.endHiding()`.
     mutating func hide(_ location: HashIndex.Location, _ fingerprint: KeyFingerprint) {
         directory.beginHiding(fingerprint)
         remove(location.reference, fingerprint)
@@ -257,7 +257,7 @@ struct EntryTable: ~Copyable {
     /// Gives back a place that was taken and not used.
     mutating func free(_ place: EntryReference) { arena.free(place, budget: &budget) }
 
-    /// Asks for the place that the next entry is likely to get.
+    /// Prefetches the place that the next entry is likely to get.
     @inline(__always)
     mutating func prefetchFreePlace() {
         if let next = retired.nextUnseen { arena.entry(at: next).prefetchAll() }
@@ -302,7 +302,7 @@ struct EntryTable: ~Copyable {
         if let expiry { fieldExpiries.note(expiry, onPage: arena.pageNumber(of: location.reference)) }
     }
 
-    /// What time ends on a page; who looks at all its entries may correct that.
+    /// The earliest expiry and oldest tombstone of a page; a caller that has visited all its entries may correct them.
     subscript(endsOfPage number: Int) -> PageEnds {
         get { arena.pages[number].ends }
         set { arena.pages[number].ends = newValue }
@@ -318,7 +318,7 @@ struct EntryTable: ~Copyable {
     /// It may be used again as it is, unless its page is to become empty.
     @inline(__always)
     private mutating func retire(_ entry: Entry, at reference: EntryReference, isReusable: Bool = true) {
-        // A reader may mark it as used in between, which means nothing any more.
+        // A reader may still set the reference bit afterwards, which is harmless.
         entry.marks = []
         let byteCount = entry.byteCount
         let sizeClass = isReusable ? arena.classes.sizeClass(forByteCount: byteCount) : nil
@@ -327,7 +327,7 @@ struct EntryTable: ~Copyable {
             byteCount: byteCount)
     }
 
-    /// When many places were given up, keeps those at hand that no reader sees any more, and frees the ones before.
+    /// If many places are retired, frees the cached ones and caches those that no reader sees any more.
     @inline(__always)
     mutating func reclaimIfDue() {
         if retired.isDue || retired.waitingByteCount > settings.retiredLimitInBytes { reclaimSome() }
@@ -339,21 +339,21 @@ struct EntryTable: ~Copyable {
         _ = retired.advance(shared.readers, ofShard: number, patience: 4, isUrgent: false)
     }
 
-    /// Frees all that no reader sees any more; with more `patience` it asks them more often.
+    /// Frees all retired places that no reader sees any more; `patience` is how often it polls the readers.
     ///
-    /// When nobody else reads, nothing is left: a store that is used by one thread behaves the same in every run.
+    /// Without other readers it frees every place, so a store that one thread uses behaves the same in every run.
     mutating func reclaimAll(patience: Int = 4) {
         repeat {
             freeUnseen()
         } while retired.advance(shared.readers, ofShard: number, patience: patience, isUrgent: true)
-        // A place was given up after each reference that left the index, and has waited for everybody who was there.
+        // Each removal from the index retired a place. So if no place is waiting, no reader can see the spare index pages either.
         if retired.isEmpty { index.releasePages(budget: &budget) }
     }
 
-    /// The same, unless the shard is being written to: reusing a place is cheaper than allocating one.
+    /// Frees retired places unless the shard is being written to, because reusing a place is cheaper than allocating one.
     mutating func reclaimIfIdle() { if !retired.areInDemand() { reclaimAll() } }
 
-    /// Frees every place that was given up, however long its readers take.
+    /// Frees every retired place, however long its readers take.
     mutating func waitForPlaces() {
         while !retired.isEmpty {
             reclaimAll(patience: 1_024)
@@ -370,7 +370,7 @@ struct EntryTable: ~Copyable {
     /// Begins to keep digests; no stamp after `evictedStamp` has been evicted so far.
     mutating func beginDigests(evictedStamp: UInt64) {
         countsEveryEntry = true
-        // Absent keys are refused up to that stamp from now on.
+        // From now on, absent keys are refused up to that timestamp.
         if directory.hasEvicted { directory.noteEviction(of: evictedStamp) }
         digests.begin(evictedStamp: evictedStamp)
     }
@@ -378,7 +378,7 @@ struct EntryTable: ~Copyable {
     /// Adds further pages to the digests, until `budget` entries were looked at; returns how many they were.
     mutating func continueDigests(budget: Int) -> Int { digests.addPages(of: arena, budget: budget) }
 
-    /// Gives key space 0 an account, unless it has one, and adds up what is held.
+    /// Starts tracking key space 0 in the ``KeySpaceLedger``, unless it is tracked already, and counts its existing values.
     mutating func openAccountOfSpaceZero() {
         guard !exchange(&accountsForSpaceZero, with: true) else { return }
         countsEveryEntry = true
@@ -388,7 +388,7 @@ struct EntryTable: ~Copyable {
         }
     }
 
-    /// Changes which values may be evicted, and adds up the others.
+    /// Changes which values may be evicted, and recounts the pinned ones.
     mutating func setScope(_ latest: EvictionScope) {
         guard latest != scope else { return }
         let former = exchange(&scope, with: latest)
@@ -411,14 +411,14 @@ struct EntryTable: ~Copyable {
         shared.pins.add(byteCount: byteCount)
     }
 
-    /// Hides the entries behind a fence that has risen to `stamp`, until they are removed.
+    /// Hides the entries behind a flush fence that has risen to `stamp`, until they are removed.
     mutating func beginFlush(upTo stamp: HybridTimestamp, ofSpaceZero: Bool) {
         if ofSpaceZero { slotCounts.beginFlush() }
         directory.unsweptFence = max(directory.unsweptFence, stamp.packed)
         countsEveryEntry = true
     }
 
-    /// No flushed entry is left.
+    /// Records that the last flushed entry has been removed.
     mutating func endFlush() {
         directory.unsweptFence = 0
         slotCounts.endFlush()
@@ -500,7 +500,7 @@ struct EntryTable: ~Copyable {
 
     /// Checks that index, arena, budget and sums agree, and adds up what each key space has here, by its number.
     ///
-    /// `otherByteCount`: what others have taken of the budget.
+    /// `otherByteCount`: the bytes of the budget that are used outside this table, by the evictor.
     ///
     /// - Complexity: O(n).
     mutating func checkInvariants(otherByteCount: Int, keySpaceByteCounts: inout [Int]) {
@@ -550,18 +550,17 @@ struct EntryTable: ~Copyable {
         scope == .allKeys || scope == .expiringKeys && sums.expiring != ExpiringCounts()
     }
 
-    /// A larger entry is not kept twice while it is replaced.
+    /// The size above which an entry is freed before its replacement is allocated.
     var hugeEntryByteCount: Int { budget.hugeEntryByteCount }
 
-    /// What entries cannot have: index and tables as they are, and two pages by which the index may grow.
+    /// The bytes that entries cannot use: the current index and tables, and two pages by which the index may grow.
     var fixedByteCount: Int {
         index.byteCount + 2 * directory.overflows.growthByteCount + arena.tableByteCount
     }
 
-    /// The limit at which the largest value has room beside index and tables as they are, and half of the memory is for entries
-    /// at least.
+    /// The lowest limit that fits the largest value beside the current index and tables, and leaves at least half for entries.
     var leastLimitInBytes: Int {
-        // A quarter is for the index, which may grow. A 32nd is for what eviction remembers.
+        // A quarter is for the index, which may grow. A 32nd is for the probation queue and the ghost table.
         max(
             (settings.largestValueEntryByteCount + 2) / 3 * 4, 2 * index.byteCount,
             (fixedByteCount + settings.largestValueEntryByteCount) * 32 / 31 + 1)
@@ -572,7 +571,7 @@ struct EntryTable: ~Copyable {
         settings.equalShareInBytes < min(settings.initialShareInBytes, leastLimitInBytes)
     }
 
-    /// What the shard does not give up for others.
+    /// The part of its limit that the shard does not give to other shards.
     var keptLimitInBytes: Int { isSqueezed ? settings.equalShareInBytes / 2 : leastLimitInBytes }
 
     /// The least equal share: the half of it that the shard keeps has room for entries beside the tables that do not shrink.
@@ -580,7 +579,7 @@ struct EntryTable: ~Copyable {
         max(32 * arena.pageByteCount, 3 * (arena.tableByteCount + directory.overflows.byteCount))
     }
 
-    /// What the shard may take from others: its kept limit, but no more than an equal share, so that all can have it at once.
+    /// The limit up to which the shard may overdraw: its kept limit, but at most an equal share, so that all shards can have it at once.
     ///
     /// Tables that remain from a time when the shard was much larger come on top.
     var guaranteeInBytes: Int {
@@ -588,7 +587,7 @@ struct EntryTable: ~Copyable {
         return min(keptLimitInBytes, share + max(0, arena.tableByteCount - share / 8))
     }
 
-    /// What others could have if need be.
+    /// The bytes that the shard can give to other shards.
     var spareByteCount: Int { max(0, budget.limitInBytes - keptLimitInBytes) }
 
     /// Adapts to what an equal share is after the limit of the store has changed.
@@ -609,7 +608,7 @@ struct EntryTable: ~Copyable {
         budget.setGuarantee(leastLimitInBytes, equalShareInBytes: settings.equalShareInBytes)
     }
 
-    /// Gives back what is not in use.
+    /// Returns the unused part of the shard's limit to the reserve.
     mutating func releaseMemory() {
         budget.release(downTo: 0)
         renewGuarantee()

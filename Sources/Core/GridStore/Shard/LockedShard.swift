@@ -4,7 +4,7 @@ import GridCollections
 @safe struct LockedShard: Sendable {
     let number: Int
     let directory: ShardDirectory
-    // Memory safety: the address of a state that the store keeps in place until nobody uses it any more.
+    // Memory safety: the address of a state that the store keeps in place for its whole lifetime.
     private let address: UInt
 
     init(number: Int, directory: ShardDirectory, state: UnsafePointer<Locked<Shard>>) {
@@ -13,7 +13,7 @@ import GridCollections
         address = UInt(bitPattern: state)
     }
 
-    /// Calls `body` with the shard, which nobody else changes meanwhile.
+    /// Calls `body` with the shard while holding its lock.
     @inline(__always)
     func withLock<Result: ~Copyable, Failure: Error>(
         _ body: (inout sending Shard) throws(Failure) -> sending Result
@@ -21,7 +21,7 @@ import GridCollections
         try unsafe UnsafePointer<Locked<Shard>>(bitPattern: address).unsafelyUnwrapped.pointee.withLock(body)
     }
 
-    /// The same, unless this thread has `held` it already.
+    /// Calls `body` with the shard, and takes its lock unless `held` shows that this thread has it already.
     @inline(__always)
     func withLock<Result, Failure: Error>(
         unless held: HeldShard?, _ body: (inout Shard) throws(Failure) -> sending Result
@@ -36,12 +36,12 @@ import GridCollections
 /// A shard whose lock this thread keeps across several calls of the store; see ``ShardedStore/hold(_:in:at:_:)``.
 package struct HeldShard {
     let number: Int
-    // Memory safety: where the mutex keeps the shard; it is lent only while that is locked.
+    // Memory safety: the address of the shard inside its lock, which is used only while the lock is held.
     let address: UInt
 }
 
 extension [LockedShard] {
-    /// Adds up what `body` says of the shards, which are locked one after the other.
+    /// Sums the results of `body` over the shards, which are locked one after the other.
     func sum(_ body: (inout Shard) -> Int) -> Int {
         reduce(0) { sum, shard in sum + shard.withLock { body(&$0) } }
     }
@@ -49,8 +49,8 @@ extension [LockedShard] {
 
 /// The shards that a thread has locked; used within the locks only.
 @safe struct LockedShards: ~Copyable {
-    // Memory safety: by the number of the shard, where the mutex keeps one that is locked; zero for the others. The locks last
-    // longer than any use of this, and meanwhile nobody else comes by the shards.
+    // Memory safety: the address of each locked shard inside its lock, by shard number; zero for the other shards. The locks are held
+    // during every use of this value, and nothing else accesses the shards meanwhile.
     private var addresses: [UInt]
 
     init(count: Int) { addresses = Array(repeating: 0, count: count) }
@@ -59,7 +59,7 @@ extension [LockedShard] {
 
     /// Locks `shards` one within the other, and calls `body` meanwhile.
     ///
-    /// Everybody who needs several locks takes them in ascending order, so nobody waits in a circle.
+    /// Every caller that needs several locks takes them in ascending order, which prevents deadlocks.
     mutating func lock(_ shards: ArraySlice<LockedShard>, then body: (borrowing LockedShards) -> Void) {
         guard let first = shards.first else { return body(self) }
         guard addresses[first.number] == 0 else { return lock(shards.dropFirst(), then: body) }

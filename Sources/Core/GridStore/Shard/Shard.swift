@@ -7,10 +7,10 @@ import GridVersioning
 ///
 /// A shard is not thread-safe; the store calls it within its lock. Others may read meanwhile, through the directory.
 struct Shard: ~Copyable {
-    /// Who writes a key again is using it.
+    /// The marks of an overwritten entry: a rewrite counts as a use.
     private static var rewrittenMarks: Entry.Marks { [.held, .used] }
 
-    /// The store calls it directly for what needs neither the join nor room.
+    /// The store uses the table directly for operations that need neither a merge nor eviction.
     var table: EntryTable
     private(set) var journal = EditJournal()
     private var evictor = Evictor()
@@ -34,7 +34,7 @@ struct Shard: ~Copyable {
         _ fingerprint: KeyFingerprint, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let value = metadata().isTombstone ? Span() : stored
-        // The wait for the new place passes during that for the old one.
+        // Overlaps the cache miss for the new place with that for the old entry.
         table.prefetchFreePlace()
         let location = table.directory.find(key, fingerprint)
         if let location, location.entry.version < metadata().version {
@@ -75,7 +75,7 @@ struct Shard: ~Copyable {
             !metadata.isLabelled
                 || metadata.expiry.map({ EntryLabel.end(beginning: value, expiringAt: $0) <= now }) == true
         {
-            // Nothing is left that it could supersede. Taking it would let two replicas hand it to and fro.
+            // A tombstone or expired value past its grace period supersedes nothing, and two replicas would keep sending it to each other.
             return .superseded
         } else if table.shared.fences.covers(metadata.version.timestamp.packed, in: KeySpace(of: key)) {
             return .superseded
@@ -162,9 +162,9 @@ struct Shard: ~Copyable {
         }
     }
 
-    /// The same for a change without a label of its own, which may keep that of the entry if it was decided on a value that `isLabelled`.
+    /// Applies a change that has no label of its own; if it was decided on a value that `isLabelled`, it may keep that label.
     ///
-    /// Tags are invalidated without the lock. The label stays even if that has happened since the decision, and then hides the result, too.
+    /// Tags are invalidated without the lock. The label is kept even if that has happened since the decision, and then hides the result too.
     @inline(__always)
     mutating func make(
         _ change: EntryChange, overLabel isLabelled: Bool, ofKey key: Span<UInt8>,
@@ -193,7 +193,7 @@ struct Shard: ~Copyable {
 
     /// Puts `pieces` over the live value of `key`, or over an empty one.
     ///
-    /// A large value that outgrows its place gets an eighth to spare, so that a series of appends copies each byte a few times only.
+    /// A large value that outgrows its place gets an eighth to spare, so that a series of appends copies each byte only a few times.
     private mutating func splice(
         _ pieces: [ValuePiece], _ metadata: EntryMetadata, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, at now: WallTime
@@ -266,7 +266,7 @@ struct Shard: ~Copyable {
             }
         }
         let incoming = EntryMetadata(version: version, expiry: expiry, encoding: held.metadata.encoding)
-        // The value compared is the one held, which stays in place.
+        // Safe because the compared bytes belong to the held entry, which stays in place.
         switch JoinOrder(of: incoming, unsafe held.storedBytes.span, against: held, table.settings.dictionary)
         {
         case .lower: return .superseded
@@ -301,7 +301,7 @@ struct Shard: ~Copyable {
         let byteCount = Entry.byteCount(
             keyByteCount: key.count, storedByteCount: stored.count + spareByteCount,
             encoding: metadata.encoding)
-        // Nothing is evicted for what does not fit.
+        // Rejects an entry that can never fit before evicting anything for it.
         guard byteCount <= table.hugeEntryByteCount || canHold(byteCount: byteCount) else {
             table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
             throw .entryExceedsShard(
@@ -318,7 +318,7 @@ struct Shard: ~Copyable {
         }
         if let location, isHuge { table.hide(location, fingerprint) }
         defer { if isHuge { table.directory.endHiding() } }
-        // Room is made in this order because making room may move or evict entries, but not take index buckets.
+        // The index comes first: making room may move or evict entries, but does not use up index buckets.
         guard evictor.prepareIndex(forSlot: fingerprint.slotIndex, at: now, &table),
             let place = evictor.allocate(byteCount: byteCount, at: now, &table)
         else {
@@ -345,7 +345,7 @@ struct Shard: ~Copyable {
         _ stored: Span<UInt8>, _ metadata: EntryMetadata, to place: EntryReference,
         over location: HashIndex.Location?, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint
     ) {
-        // A lease leaves the judgement of its key to the value that follows it.
+        // A lease has no value and skips probation; the value that replaces it goes on probation instead.
         let isRewritten = metadata.isVoid || location.map { !$0.entry.isValueless } ?? false
         let marks =
             metadata.isTombstone
@@ -362,9 +362,9 @@ struct Shard: ~Copyable {
         if marks.contains(.newcomer) { evictor.putOnProbation(place, fingerprint, &table) }
     }
 
-    // MARK: Giving entries up
+    // MARK: Removing entries
 
-    /// Gives up the entry of `key` if it is older than `version`, for which there is no room.
+    /// Evicts the entry of `key` if it is older than `version`, which could not be stored for lack of room.
     mutating func evict(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, olderThan version: Version) {
         evictor.evict(key, fingerprint, olderThan: version, &table)
     }
@@ -381,9 +381,9 @@ struct Shard: ~Copyable {
         table.reclaimIfDue()
     }
 
-    /// Evicts values of a key space from the next page that has some, as long as it takes too much.
+    /// Evicts values of a key space from the next page that has some, while the key space exceeds its limit.
     ///
-    /// When it `isGentle`, those that were used only lose their marks.
+    /// If `isGentle`, recently used values only lose their reference bit.
     ///
     /// - Returns: `false` at the end of the shard.
     mutating func trimPage(
@@ -434,7 +434,7 @@ struct Shard: ~Copyable {
         evictor.beginFlush(upTo: stamp, ofSpaceZero: ofSpaceZero, &table)
     }
 
-    /// Forgets everything and gives the memory back; what has been counted stays.
+    /// Removes all entries and frees their memory; the statistics are kept.
     mutating func removeAll() {
         table.removeAll()
         evictor.removeAll()
@@ -442,14 +442,14 @@ struct Shard: ~Copyable {
 
     // MARK: Sharing memory
 
-    /// How much changes hands at a time: so little that nobody waits for long.
+    /// How much memory moves between shards in one step: little enough that the lock is held only briefly.
     private var sharedStepByteCount: Int { 16 * table.arena.pageByteCount }
 
     mutating func takePressure() -> MemoryPressure {
         evictor.takePressure(liveEntryCount: table.liveEntryCount)
     }
 
-    /// Gives up a little of what was not used lately, or of anything if that `isRegretted` elsewhere; returns how much.
+    /// Gives up a little memory, from unused entries only unless the receiving shard has many ghost hits; returns how much.
     mutating func giveMemory(isRegretted: Bool, at now: WallTime) -> Int {
         let byteCount = min(table.spareByteCount, sharedStepByteCount)
         if isRegretted {
@@ -465,7 +465,7 @@ struct Shard: ~Copyable {
         let limit = table.budget.limitInBytes
         let step = min(limit - max(target, table.fixedByteCount + evictor.byteCount), sharedStepByteCount)
         guard step > 0 else { return 0 }
-        // Otherwise the room might be found by an overdraft.
+        // Lowers the guarantee, or the evictor might find the room by overdrawing the reserve.
         table.renewGuarantee(atMost: limit - step)
         defer { table.renewGuarantee() }
         // What was freed is given up even if it is less than a step.
@@ -481,7 +481,7 @@ struct Shard: ~Copyable {
 
     /// Begins to keep digests.
     ///
-    /// Nobody knows any more what was evicted before, so all of it may have been.
+    /// The timestamps of earlier evictions are unknown, so if there were any, the eviction stamp is set to `now`.
     mutating func beginDigests(at now: WallTime) {
         let hasEvicted = evictor.counts.evictionCount + evictor.counts.evictedTombstoneCount > 0
         table.beginDigests(evictedStamp: hasEvicted ? HybridTimestamp(wall: now, counter: .max).packed : 0)
@@ -502,7 +502,7 @@ struct Shard: ~Copyable {
         total.liveEntryCount += table.liveEntryCount
         total.tombstoneCount += table.sums.tombstoneCount
         total.arenaByteCount += table.arena.byteCount
-        // What the arena has not taken of the budget, the index and the probation have.
+        // The rest of the used budget belongs to the index and the probation tables.
         total.indexByteCount += table.budget.usedByteCount - table.arena.byteCount
         total.peakByteCount += table.budget.peakByteCount
         total.digestByteCount += table.digests.byteCount

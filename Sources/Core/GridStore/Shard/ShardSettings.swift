@@ -5,7 +5,7 @@ struct ShardSettings: Sendable {
     let hasher: KeyHasher
     /// What each shard would have if the memory were divided evenly.
     var equalShareInBytes: Int
-    /// What that was at first; the number of shards and the size of pages were chosen for it.
+    /// The equal share at startup, for which the number of shards and the page size were chosen.
     let initialShareInBytes: Int
     let pageByteCount: Int
     let maximumValueByteCount: Int
@@ -39,7 +39,7 @@ struct ShardSettings: Sendable {
         maximumValueByteCount + StoreConfiguration.maximumEntryOverheadByteCount
     }
 
-    /// So many bytes may wait for readers before they are asked whether they have left.
+    /// The retired bytes above which the shard checks whether its readers have left.
     var retiredLimitInBytes: Int { equalShareInBytes >> 8 }
 
     @inline(__always)
@@ -51,14 +51,14 @@ struct ShardSettings: Sendable {
     @inline(__always)
     func shardNumber(ofSlot index: UInt16) -> Int { Int(index) & (shardCount &- 1) }
 
-    /// One for every 512 KiB at least: with more, their half-empty last pages would weigh.
+    /// At most one table per 512 KiB: with more, their half-empty last pages would waste too much memory.
     private static func tableCount(limitInBytes: Int) -> Int {
         var count = 1
         while count < IndexTable.maximumCount, count * 2 <= limitInBytes >> 19 { count *= 2 }
         return count
     }
 
-    /// About five hundred pages to a shard: with fewer, the half-empty last pages of many classes would weigh.
+    /// About five hundred pages to a shard: with fewer, the half-empty last pages of many classes would waste too much memory.
     private static func pageByteCount(limitInBytes: Int) -> Int {
         var size = 4_096
         while size < 65_536, size * 2 <= limitInBytes / 512 { size *= 2 }

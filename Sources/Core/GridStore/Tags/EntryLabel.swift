@@ -17,7 +17,7 @@ package struct EntryLabel: Hashable, Sendable {
     package enum Mark: Hashable, Sendable {
         /// A member is loading the value, and others wait for it until `end`.
         case lease(holder: OriginTag, end: WallTime)
-        /// The origin has no value, which is believed until `end`.
+        /// The origin has no value; this negative result is cached until `end`.
         case absence(end: WallTime)
         /// What memcached clients know of the value. Like any mark it goes when the value is written or edited.
         case item(ItemMark)
@@ -30,7 +30,7 @@ package struct EntryLabel: Hashable, Sendable {
 
     /// A load that outlasts its lease may still store its result for this long.
     private static var leaseGraceInMilliseconds: UInt64 { 60_000 }
-    /// Those who have waited for a load still find that it had no value.
+    /// How long an absence is retained after its end, so that the callers that waited for the load still find it.
     private static var absenceGraceInMilliseconds: UInt64 { 5_000 }
     static var basisOffset: Int { 8 }
     fileprivate static var tagOffset: Int { 16 }
@@ -152,7 +152,7 @@ package struct EntryLabel: Hashable, Sendable {
 
     @inline(__always)
     static func word(at offset: Int, in label: Span<UInt8>) -> UInt64 {
-        // The load checks its bounds.
+        // Safe because the load checks its bounds.
         UInt64(littleEndian: unsafe label.bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self))
     }
 }

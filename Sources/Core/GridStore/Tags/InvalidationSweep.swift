@@ -14,7 +14,7 @@ struct InvalidationSweep {
     private var revision: UInt64 = 0
     private var beganAt = WallTime(milliseconds: 0)
 
-    /// Goes on until the result counts `budget` entries; returns `false` when the pass is not finished.
+    /// Continues the pass until `result` counts `budget` entries; returns `false` if the pass is not finished.
     mutating func sweep(
         budget: Int, at now: WallTime, result: inout SweepResult, _ evictor: inout Evictor,
         _ table: inout EntryTable

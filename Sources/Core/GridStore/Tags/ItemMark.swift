@@ -3,7 +3,7 @@ package import GridVersioning
 
 /// What a label remembers of a value for memcached clients, across changes that do not write the value.
 package struct ItemMark: Hashable, Sendable {
-    /// A member has the turn to load the value until `end`.
+    /// A member's right to load the value until `end`.
     package struct Lease: Hashable, Sendable {
         package let holder: OriginTag
         package let end: WallTime

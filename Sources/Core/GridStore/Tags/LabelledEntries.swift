@@ -5,7 +5,7 @@ package import GridVersioning
 
 /// What a store does with entries that have an ``EntryLabel``.
 package struct LabelledEntries {
-    /// Hears that a value has left the store because it had expired or was invalidated.
+    /// Is notified that a value has left the store because it had expired or was invalidated.
     ///
     /// It is called within the lock of a shard, so it must be brief and must not call the store.
     package typealias EndObserver = @Sendable (_ key: Span<UInt8>, Version, _ isInvalidated: Bool) -> Void
@@ -16,7 +16,7 @@ package struct LabelledEntries {
 
     package var fences: TagFences { store.shared.tags }
 
-    /// From now on `observer` hears of the end of every value, with a label or without.
+    /// Registers `observer` for the expiry or invalidation of every value, with or without a label.
     package func observeEnds(_ observer: @escaping EndObserver) {
         for shard in store.shards { shard.withLock { $0.table.endObserver = observer } }
     }
@@ -32,7 +32,7 @@ package struct LabelledEntries {
     ) -> ValueVisit {
         let isFound = store.reader.visitLikelyEntry(of: key, fingerprint, expectsLabel: true, hasPassed) {
             if let known, $0.version == known { return }
-            // The entry stays in place during the visit.
+            // Safe because the entry stays in place during the visit.
             bytes = unsafe [UInt8]($0.label.rawValue)
         }
         guard !isFound else { return .found }
@@ -96,7 +96,7 @@ package struct LabelledEntries {
             of: value, behind: stored.extracting(first: labelByteCount), merge)
     }
 
-    /// Asks `decide`; with `showsLabel` it is given the label in front of the value, also of an entry that is only kept.
+    /// Calls `decide`; with `showsLabel` it gets the label before the value, even for an expired entry that its label retains.
     func change(
         of held: Entry?, showsLabel: Bool, readsValue: Bool, at now: WallTime,
         _ decide: ShardedStore.EntryDecision
@@ -126,7 +126,7 @@ extension Entry {
     ) {
         guard !isInvalidated(by: fences()) else { return body(.tombstone(version: version), Span()) }
         guard _fastPath(!isCollection) else { return visitCollection(extent) { body(metadata, $0) } }
-        // The caller keeps the entry in place.
+        // Safe because the caller keeps the entry in place.
         guard isCompressed else { return body(metadata, unsafe storedBytes.span) }
         withStoredEntry(dictionary) { $0.withPortableForm(body) }
     }

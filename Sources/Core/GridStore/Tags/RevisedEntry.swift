@@ -2,7 +2,7 @@ private import GridCollections
 import GridDeterminism
 import GridVersioning
 
-/// What a change that builds on a labelled value makes of it: the tags and their basis stay, and a lease ends.
+/// The result of editing a labelled value: the tags and their basis are kept, and any lease ends.
 struct RevisedEntry {
     let metadata: EntryMetadata
     let stored: [UInt8]
@@ -30,7 +30,7 @@ struct RevisedEntry {
             (value, version, expiry) = (held.valueCopy(dictionary), new, end)
             pieces.splice(into: &value)
         }
-        // The label is read before anything moves.
+        // Safe because the entry stays in place while the label is copied.
         guard var label = EntryLabel(beginning: unsafe held.storedBytes.span) else { return nil }
         label.mark = nil
         metadata = EntryMetadata(

@@ -14,7 +14,7 @@ private import Synchronization
     // Memory safety: an address is zero, or that of `bucketCount` buckets of sixteen initialised words, which last as long as
     // this object. A bucket has its floor in word 0, tags in words 1 to 7, and the stamp of each tag eight words further on.
 
-    /// One fence as it travels.
+    /// One fence in the form that members exchange.
     package struct Fence: Hashable, Sendable {
         /// A ``TagID``; for a floor, any number that leads to its bucket.
         package let tag: UInt64
@@ -38,11 +38,11 @@ private import Synchronization
     private let addresses = InlineArray<256, Atomic<UInt>> { _ in Atomic(0) }
     private let latest = Atomic<UInt64>(0)
     private let changeCount = Atomic<UInt64>(0)
-    /// The latest basis that was seen with a tag; tags share places.
+    /// The latest basis seen with each tag; tags are hashed to these cells, and may share one.
     private let bases = InlineArray<512, Atomic<UInt64>> { _ in Atomic(0) }
     /// The latest basis of a load whose tags are not known before its end.
     private let openBasis = Atomic<UInt64>(0)
-    /// Of each segment; empty before the first fence, and locked by whoever changes a bucket.
+    /// The digest of each segment, or empty before the first fence; its lock also serialises all changes to buckets.
     private let sums = Locked<[UInt64]>([])
 
     package init() {}
@@ -72,7 +72,7 @@ private import Synchronization
         label.basis != .zero && label.tags.contains { stamp(of: $0.rawValue) >= label.basis.packed }
     }
 
-    /// The same for the label of an entry.
+    /// Whether an entry with this stored label is invalidated.
     @inline(__always)
     func covers(_ label: StoredLabel) -> Bool {
         let basis = label.basis
@@ -98,7 +98,7 @@ private import Synchronization
         for tag in tags { note(basis: basis.packed, of: tag.rawValue) }
     }
 
-    /// The same for the label of an entry.
+    /// Notes the basis of a stored label for each of its tags.
     func note(_ label: StoredLabel) {
         for index in 0..<label.tagCount { note(basis: label.basis, of: label.tag(index)) }
     }
@@ -108,7 +108,7 @@ private import Synchronization
         openBasis.max(basis.packed, ordering: .sequentiallyConsistent)
     }
 
-    /// No value with one of these tags that was stored or loaded here has a later basis.
+    /// An upper bound on the basis of every value with one of these tags that was stored or loaded on this node.
     package func latestBasis(of tags: [TagID]) -> HybridTimestamp {
         let stamps = tags.map { bases[Int($0.rawValue >> 55)].load(ordering: .sequentiallyConsistent) }
         return HybridTimestamp(packed: stamps.reduce(openBasis.load(ordering: .sequentiallyConsistent), max))
@@ -120,7 +120,7 @@ private import Synchronization
 
     // MARK: Raising
 
-    /// Keeps every fence where it is until `body` returns, which may only ask what is covered and note bases.
+    /// Blocks changes to the fences until `body` returns; `body` may only call `covers` and note bases.
     package func freeze(during body: () -> Void) { sums.withLock { _ in body() } }
 
     /// Joins a fence with those that are known; returns whether that has changed anything.
@@ -179,7 +179,7 @@ private import Synchronization
         let bucket = unsafe words + 16 &* number
         if let way = unsafe Self.way(of: tag, in: bucket) {
             let stamp = unsafe bucket[way + 8].load(ordering: .acquiring)
-            // Otherwise the stamp may be that of another tag.
+            // Checks the tag again, because a writer may have reused the cell for another tag meanwhile.
             if unsafe bucket[way].load(ordering: .acquiring) == tag { return stamp }
         }
         return unsafe bucket[0].load(ordering: .acquiring)
@@ -197,7 +197,7 @@ private import Synchronization
     }
 
     private static func fences(in bucket: Words, _ segment: Int, _ number: Int) -> [Fence] {
-        // The high bits are a multiple of 255, and keep the number above zero.
+        // A floor travels as a nonzero number that `place(of:)` maps back to this bucket; the added 255 vanishes in its modulo.
         let name = UInt64(segment == 0 ? 1 : (segment + 254) << 8) | UInt64(number) << 1
         return (0...7).compactMap { way in
             let word = unsafe bucket[way].load(ordering: .relaxed)

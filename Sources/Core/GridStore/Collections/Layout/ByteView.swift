@@ -4,7 +4,7 @@ private import GridCollections
 /// Borrowed bytes that can be kept in arrays and tuples, which a span cannot; every access is checked against the count.
 ///
 /// Memory safety: a view is used only while its bytes stay in place: within the closure that lends it, or until the
-/// ``ImageMemory`` that it shows is changed.
+/// ``ImageMemory`` that it points into is changed.
 @safe struct ByteView {
     private let start: UnsafeRawPointer?
     let count: Int
@@ -43,7 +43,7 @@ private import GridCollections
     ) -> Int {
         guard let start = unsafe start, first >= 0 else { return first }
         var offset = first
-        // The counts, and then the whole record, are within the view before they are read.
+        // Safe because the counts, and then the whole record, are checked against the view before they are read.
         while offset < count &- 1 {
             let counts = unsafe Int(start.loadUnaligned(fromByteOffset: offset, as: UInt16.self).littleEndian)
             let (memberCount, restCount) = (counts & 0x7F, counts &>> 9)
@@ -70,7 +70,7 @@ private import GridCollections
                 fromByteOffset: offset, as: UInt64.self))
     }
 
-    /// Has the first kilobyte fetched from memory at once, which a walk over its records would wait for line by line.
+    /// Prefetches the first kilobyte, so that a walk over its records does not wait for each cache line.
     @inline(__always)
     func prefetch() {
         for offset in stride(from: 0, to: min(count, 1_024), by: 64) {
@@ -94,7 +94,7 @@ private import GridCollections
 
     @inline(__always)
     func equals(_ other: ByteView) -> Bool {
-        // Names often differ at the end only.
+        // Compares the last byte first, because names often differ only at the end.
         guard count == other.count, count > 0 else { return count == other.count }
         return unsafe self[count &- 1] == other[count &- 1] && grid_same_bytes(start, other.start, count)
     }

@@ -34,7 +34,7 @@ struct ChangeJournal: BitwiseCopyable {
     }
 
     fileprivate static var overhead: Int { 32 }
-    /// Threads hand their changes to an outbox in any order, so a patch also has a few before the first that is asked for.
+    /// How many earlier changes a patch includes before the requested one, because threads add changes to an outbox in any order.
     private static var margin: (count: Int, byteCount: Int) { (4, 384) }
 
     private var offset = 0

@@ -6,7 +6,7 @@ import GridDeterminism
 enum ExpiryPrefix {
     private static var mark: UInt64 { 1 << 63 }
 
-    /// `nil` unless the bytes begin with one.
+    /// Splits the bytes into expiry and value; `nil` unless they begin with a valid prefix.
     @inline(__always)
     static func split(_ bytes: ByteView) -> (expiry: UInt64, value: ByteView)? {
         guard !bytes.isEmpty else { return nil }
@@ -53,7 +53,7 @@ extension CollectionBody {
         return earliest == .max ? nil : earliest
     }
 
-    /// Removes up to `limit` fields whose time has come; returns the latest of their expiries, or `nil` if there were none.
+    /// Removes up to `limit` expired fields; returns the latest of their expiries, or `nil` if there were none.
     @inline(never)
     mutating func expireFields(at now: WallTime, limit: Int = .max) -> UInt64? {
         var (members, count, latest) = ([UInt8](), 0, UInt64(0))

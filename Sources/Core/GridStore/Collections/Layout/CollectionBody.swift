@@ -8,7 +8,7 @@ struct CollectionBody: ~Copyable {
     /// What lies at the beginning of the paged form.
     struct Header: BitwiseCopyable {
         let form = CollectionForm.paged
-        /// From which the stamps of records count.
+        /// The timestamp that the records' timestamps are offsets from.
         var base: UInt64
         var floor: UInt64
         var removalCount = 0
@@ -18,9 +18,9 @@ struct CollectionBody: ~Copyable {
         var forgettingCount = 8
         var end = 0
         var elements: RecordRun
-        /// The live members of a sorted set once more; a small one makes it when it is first needed.
+        /// A second copy of a sorted set's live members, in score order; a small set builds it when it is first needed.
         ///
-        /// A large hash has the fields here that expire, the earliest first.
+        /// In a large hash it holds the fields that expire, the earliest first.
         var ranking = RecordRun(.score)
         var hasRanking = false
         /// Whether it is a hash whose values begin with an ``ExpiryPrefix``.
@@ -38,9 +38,9 @@ struct CollectionBody: ~Copyable {
         var expiry: UInt64 = 0
     }
 
-    /// Beyond so many removals, and as many as there are elements, all are forgotten.
+    /// All removal records are dropped once they outnumber both this limit and the elements.
     static var maximumRemovalCount: Int { 10_000 }
-    /// The same when an emptied collection gets an element.
+    /// The limit on removal records when an emptied collection gets an element again.
     static var maximumRefilledRemovalCount: Int { 1_000 }
 
     let kind: CollectionKind
@@ -104,7 +104,7 @@ struct CollectionBody: ~Copyable {
 
     var floor: UInt64 { header.floor }
 
-    /// What all records take.
+    /// The bytes of all records, including the ranking.
     var byteCount: Int { header.elements.byteCount + header.ranking.byteCount }
 
     /// Whether removals take a quarter of the records, which pays for a pass over all of them.
@@ -136,7 +136,7 @@ struct CollectionBody: ~Copyable {
         }
     }
 
-    /// Gives a member the record that `decide` makes of its present one, which is void afterwards; `.some(nil)` drops it.
+    /// Replaces a member's record with the result of `decide`, invalidating views of the old one; `nil` keeps it, `.some(nil)` drops it.
     @inline(__always)
     mutating func update(_ member: ByteView, _ decide: (Element?) -> Element??) {
         let (position, record) = header.elements.find(member, in: memory)

@@ -6,9 +6,9 @@ import GridVersioning
 ///             │ 0 │ base 8 │ floor 8 │ records… │              │ 1 │ changes… │
 ///             └───┴────────┴─────────┴──────────┘              └───┴──────────┘
 ///
-/// No bytes at all stand for a collection whose elements were not asked for.
+/// An empty byte string stands for a collection whose elements were not requested.
 enum CollectionForm: UInt8, BitwiseCopyable {
-    /// How every collection travels, and how a small one is stored.
+    /// The form in which a whole collection is sent, and in which a small one is stored.
     case flat = 0
     /// Changes from a ``ChangeJournal``.
     case patch = 1
@@ -17,7 +17,7 @@ enum CollectionForm: UInt8, BitwiseCopyable {
     /// The flat form with the stamp and the milliseconds of an ``InheritedExpiry`` behind the floor.
     case flatWithExpiry = 3
 
-    /// It is added to the number of a flat form if the values begin with an ``ExpiryPrefix``.
+    /// The bit that is added to the number of a flat form if the values begin with an ``ExpiryPrefix``.
     static var expiriesBit: UInt8 { 4 }
 
     static var flatHeaderByteCount: Int { 17 }
@@ -80,7 +80,7 @@ extension CollectionBody {
         }
     }
 
-    /// Whether a member has two of the sound records of one page; a filter of 1,024 bits spares nearly all comparisons.
+    /// Whether a member occurs twice among the validated records of one page; a 1,024-bit filter avoids nearly all comparisons.
     private static func repeatsMember(inPage records: ByteView) -> Bool {
         var (seen, offset) = (SIMD16<UInt64>.zero, 0)
         while let record = ElementRecord(in: records, at: offset) {
@@ -97,7 +97,7 @@ extension CollectionBody {
         return false
     }
 
-    /// Sound records in the order of their pages; `nil` when a member has two.
+    /// The validated records in page order; `nil` if a member occurs twice.
     private static func ordered(_ records: ByteView, count: Int, of kind: CollectionKind) -> [RecordRun
         .Source]?
     {
@@ -123,7 +123,7 @@ extension CollectionBody {
 
     var flatForm: [UInt8] {
         let byteCount = header.inheritedExpiry.flatHeaderByteCount + header.elements.byteCount
-        // All of the bytes are written.
+        // Safe because `writeFlatForm` initialises all of the bytes.
         return unsafe [UInt8](unsafeUninitializedCapacity: byteCount) { bytes, count in
             writeFlatForm(to: unsafe ImageMemory(borrowing: UnsafeMutableRawBufferPointer(bytes)))
             count = byteCount

@@ -12,7 +12,7 @@ private import GridDeterminism
 struct ElementRecord {
     let member: ByteView
     let rest: ByteView
-    /// Whether it only tells when the member was removed.
+    /// Whether this is a removal record, which holds only the time of the removal.
     let isRemoved: Bool
     let byteCount: Int
 
@@ -63,7 +63,7 @@ struct ElementRecord {
     @inline(__always)
     var scoreRank: UInt64 { rest.word(at: 0).byteSwapped }
 
-    /// By which members are spread over pages, in 48 bits; it is the same at every node, so a cursor of a scan is, too.
+    /// The 48-bit hash that assigns members to pages; it is the same on every node, so a scan cursor is valid on all of them.
     static func hash(of member: ByteView) -> UInt64 {
         var (state, offset) = (UInt64(member.count), 0)
         while offset + 8 <= member.count {

@@ -3,7 +3,7 @@
 /// It begins in the place of an entry, or in memory of its own, and moves to a larger block of its own when it is full. So no change
 /// fails halfway. Pieces are handed out one behind the other and are never given back: packing the collection drops them.
 ///
-/// Memory safety: `base` points to `capacity` bytes that nobody else uses meanwhile, and every access is checked against that.
+/// Memory safety: `base` points to `capacity` bytes that this value uses exclusively, and every access is checked against `capacity`.
 @safe struct ImageMemory: ~Copyable {
     private var base: UnsafeMutableRawPointer
     private(set) var capacity: Int
@@ -25,7 +25,7 @@
 
     deinit { if !isBorrowed { unsafe base.deallocate() } }
 
-    /// Returns the offset of a new piece; views of this memory are void afterwards.
+    /// Returns the offset of a new piece, and invalidates all views of this memory.
     @inline(__always)
     mutating func allocate(_ byteCount: Int) -> Int {
         if end + byteCount > capacity { grow(to: 2 * (end + byteCount)) }
@@ -64,7 +64,7 @@
         offset &+= bytes.count
     }
 
-    /// The same for an integer as ``ByteCursor/readNumber()`` reads it.
+    /// Writes an integer as ``ByteCursor/readNumber()`` reads it, and advances `offset` past it.
     @inline(__always)
     func write(number: UInt64, at offset: inout Int) {
         var rest = number

@@ -13,7 +13,7 @@ struct InheritedExpiry: BitwiseCopyable {
 
     init() {}
 
-    /// What a state gives to a merge; `inherited` is what its collection has.
+    /// The expiry that `state` contributes to a merge: `inherited` if its collection has inherited one, or else its own.
     init(of state: EntryMetadata, _ inherited: InheritedExpiry) {
         self = inherited
         guard inherited.stamp == 0, !state.isTombstone else { return }

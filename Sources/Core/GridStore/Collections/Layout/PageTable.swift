@@ -17,7 +17,7 @@ struct PageTable: BitwiseCopyable {
             get { Int(fields.capacity) }
             set { fields.capacity = UInt32(newValue) }
         }
-        /// How many of its records are no removals.
+        /// How many of its records are not removal records.
         var liveCount: Int {
             get { Int(fields.liveCount) }
             set { fields.liveCount = UInt32(newValue) }
@@ -92,7 +92,7 @@ struct PageTable: BitwiseCopyable {
         memory.move((count - index) * Self.stride, from: start + Self.stride, to: start)
     }
 
-    /// A few pages among which that of a 48-bit hash is: hashes are spread evenly, so two interpolations mostly find them.
+    /// A short range of pages that includes the page of a 48-bit hash; hashes are uniform, so two interpolation steps usually find one.
     @inline(__always)
     func neighbourhood(ofHash hash: UInt64, in memory: borrowing ImageMemory) -> Range<Int> {
         guard count > 64, hash < 1 << 48 else { return 0..<count }
@@ -117,7 +117,7 @@ struct PageTable: BitwiseCopyable {
         return low
     }
 
-    /// The last page that `beginsBefore` holds for, or else the first; it holds for all up to some page.
+    /// Binary search for the last page that satisfies `beginsBefore`, or else the first; the matching pages must come first.
     @inline(__always)
     func search(among pages: Range<Int>, in memory: borrowing ImageMemory, beginsBefore: (Page) -> Bool)
         -> Int

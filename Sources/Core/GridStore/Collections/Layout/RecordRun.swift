@@ -35,7 +35,7 @@ struct RecordRun: BitwiseCopyable {
 
     /// A record of a run that is built at once.
     struct Source {
-        /// Its hash, its score, or anything in a list.
+        /// The record's hash or score; ignored for a list.
         let key: UInt64
         /// Where the caller finds it.
         let offset: UInt32
@@ -45,7 +45,7 @@ struct RecordRun: BitwiseCopyable {
 
     /// A run of records that are in order, in pages that are three quarters full; `write` puts one at an offset.
     ///
-    /// Adding them one by one takes several times as long, and the thread serves nobody meanwhile.
+    /// Adding them one by one would take several times as long, and block the thread meanwhile.
     @inline(__always)
     init(
         _ order: Order, of records: [Source], in memory: inout ImageMemory,
@@ -75,7 +75,7 @@ struct RecordRun: BitwiseCopyable {
 
     // MARK: Finding
 
-    /// `nil` at the end of a page.
+    /// The record at `position`; `nil` at the end of a page.
     @inline(__always)
     func record(at position: Position, in memory: borrowing ImageMemory) -> ElementRecord? {
         guard position.page < pages.count else { return nil }
@@ -200,7 +200,7 @@ struct RecordRun: BitwiseCopyable {
 
     // MARK: Changing
 
-    /// Puts `new` at a position in place of so many bytes, in which `liveCount` records are no removals.
+    /// Replaces `old.byteCount` bytes at `position`, which hold `old.liveCount` live records, with `new`.
     mutating func splice(
         at position: Position, replacing old: (byteCount: Int, liveCount: Int), with new: NewRecord?,
         in memory: inout ImageMemory
@@ -222,7 +222,7 @@ struct RecordRun: BitwiseCopyable {
         }
         new?.write(to: memory, at: page.offset + position.offset)
         let added = (new?.isRemoved == false ? 1 : 0) - old.liveCount
-        // An unwritten table stays in the caches of all processors.
+        // Avoids writing an unchanged page table, so that it stays in the caches of all CPUs.
         if growth == 0, added == 0, order != .score { return }
         page.used += growth
         page.liveCount += added

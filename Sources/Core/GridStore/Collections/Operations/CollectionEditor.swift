@@ -2,7 +2,7 @@ private import GridDeterminism
 
 /// Changes the elements of a collection under one stamp, and notes what it does.
 ///
-/// *Effects* are the changes as bytes. They have the same result on every copy, whatever its layout and whatever was left to chance:
+/// *Effects* are the changes as bytes. They have the same result on every copy, regardless of its layout and of random choices:
 ///
 ///     put     0 │ counted member │ counted value        insert  2 │ index │ counted element
 ///     remove  1 │ counted member                        cut     3 │ index │ count
@@ -20,10 +20,10 @@ struct CollectionEditor: ~Copyable {
 
     var body: CollectionBody
     var stamp: UInt64
-    /// `nil` when nobody needs them.
+    /// The effects so far; `nil` if they are not being recorded.
     var effects: [UInt8]?
     private(set) var hasChanged = false
-    /// What takes the changes back; `nil` outside of a trial.
+    /// The undo log; `nil` outside of a trial.
     private var inverses: [Inverse]?
 
     @inline(__always)
@@ -33,7 +33,7 @@ struct CollectionEditor: ~Copyable {
         effects = notesEffects ? [] : nil
     }
 
-    /// Gives a member the value, or removes it for `nil`, if `isWanted` says so of its present value; returns whether it did.
+    /// Sets a member's value, or removes the member for `nil`, if `isWanted` accepts its current value; returns whether it did.
     ///
     /// Only a field of a hash with a value has an `expiry`.
     @discardableResult
@@ -141,7 +141,7 @@ struct CollectionEditor: ~Copyable {
 
     mutating func beginTrial() { inverses = [] }
 
-    /// Takes back what was done since the trial began.
+    /// Rolls back the changes since the trial began.
     mutating func endTrial() {
         for inverse in (inverses.take() ?? []).reversed() {
             switch inverse {

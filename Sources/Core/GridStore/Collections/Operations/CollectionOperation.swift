@@ -1,6 +1,6 @@
 import GridCollections
 
-/// Something that is done with one collection where it is stored; its bytes are the operand of an update.
+/// An operation that runs on one collection where it is stored; its bytes are the operand of an update.
 ///
 ///     ┌──────┬──────┬─────────┬───────────────┬────────────────┬────────────────┐
 ///     │ code │ kind │ options │ first, zigzag │ second, zigzag │ counted items… │
@@ -9,57 +9,57 @@ import GridCollections
 package struct CollectionOperation: Sendable {
     /// What is done; the numbers are part of the protocol.
     package enum Code: UInt8, Hashable, Sendable, CaseIterable {
-        /// Tells how many elements there are, or with their values how many bytes.
+        /// Returns the number of elements, or with `withValues` their size in bytes.
         case count = 0
-        /// Tells the value of each item, or that it is no member.
+        /// Returns the value of each item, or none for an item that is not a member.
         case get = 1
-        /// Tells all members, their values, or both; only their number if `first` is positive and they are more.
+        /// Returns all members, their values, or both; returns only their number if `first` is positive and there are more than that.
         case list = 2
-        /// Tells `first` random members, which may repeat if that is negative; `second` is the seed.
+        /// Returns `first` random members, which may repeat if `first` is negative; `second` is the seed.
         case draw = 3
-        /// Tells about `second` members from the cursor `first` on that match the item, if there is one, and the next cursor.
+        /// Scans about `second` members from the cursor `first`; returns those that match the optional pattern item, and the next cursor.
         case scan = 4
-        /// Tells the rank of the item in a sorted set, and its score.
+        /// Returns the rank of the item in a sorted set, and its score.
         case rank = 5
-        /// Tells the elements with the ranks `first...second`. With two items, which are a ``Bound`` each, it tells those between
-        /// them: `second` of them, or all if that is negative, after skipping `first`.
+        /// Returns the elements with the ranks `first...second`. With two items, which are a ``Bound`` each, it returns the elements
+        /// between those: `second` of them, or all if `second` is negative, after skipping `first`.
         case range = 6
-        /// Tells the indices of the item in a list: from its occurrence `first` on, `second` of them, or all if that is 0. The second
-        /// item spells how many elements are compared at most.
+        /// Returns the indices of the item in a list: from its occurrence `first` on, `second` of them, or all if `second` is 0. The
+        /// second item is the maximum number of elements to compare, in decimal.
         case locate = 7
-        /// Tells the flat form.
+        /// Returns the collection in its flat form; see ``CollectionForm``.
         case export = 8
-        /// Makes the changes in the first item and the operation in the second, takes them back, and tells the effects of the
-        /// operation in front of its items.
+        /// A dry run: applies the effects in the first item, runs the operation in the second, and rolls both back. It returns the
+        /// operation's effects, followed by the items of its result.
         case trial = 9
-        /// Tells when each field of a hash expires, in units of `first` milliseconds since `second`; −1 for never, −2 without the field.
+        /// Returns when each hash field expires, in units of `first` milliseconds since `second`; −1 for never, −2 for a missing field.
         case expiries = 10
 
-        /// Adds members, each followed by its value unless it is a set; tells how many are new.
+        /// Adds members, each followed by its value unless the collection is a set; returns how many are new.
         case put = 16
-        /// Adds the second item, a decimal number or a score, to the value of the first; tells the sum.
+        /// Adds the second item, a decimal number or a score, to the value of the first; returns the sum.
         case add = 17
-        /// Removes members; tells how many there were.
+        /// Removes members; returns how many of them existed.
         case remove = 18
-        /// Adds elements at the end of a list, or at its beginning; tells the length.
+        /// Adds elements at the end of a list, or at its beginning; returns the length.
         case push = 19
         /// Replaces the element at the index `first`.
         case assign = 20
         /// Keeps only the elements with the ranks `first...second`.
         case trim = 21
-        /// Removes `first` occurrences of the item, from the end if that is negative, or all; tells how many.
+        /// Removes `first` occurrences of the item, from the end if `first` is negative, or all if it is 0; returns how many.
         case removeEqual = 22
-        /// Inserts the second item behind the first occurrence of the first, or before it; tells the length, or −1.
+        /// Inserts the second item after the first occurrence of the first, or before it; returns the length, or −1.
         case insertBeside = 23
         /// Replaces whatever the key holds by the flat form in the item.
         case replace = 24
-        /// Makes the changes in the item, as a trial has told them. Further items of this and the last are for whoever sends them.
+        /// Applies the effects in the first item, as a trial returned them. Further items, here and in `replace`, are only for the sender.
         case apply = 25
-        /// Gives fields of a hash the expiry `first`, where 0 is never, or removes them; tells for each its value, or what `HEXPIRE`
-        /// does. The conditions are about its present expiry.
+        /// Gives hash fields the expiry `first`, where 0 is never, or removes them; returns for each its value, or the reply of
+        /// `HEXPIRE`. The conditions in the options refer to the field's current expiry.
         case expire = 26
-        /// Adds all fields, each followed by its value, or none of them; tells 1 if it did. They get the expiry `first`, or keep
-        /// theirs if that is negative.
+        /// Adds all fields, each followed by its value, or none of them; returns 1 if it did. They get the expiry `first`, or keep
+        /// theirs if `first` is negative.
         case putExpiring = 27
     }
 
@@ -73,11 +73,11 @@ package struct CollectionOperation: Sendable {
         package init(arrayLiteral options: Options...) { rawValue = options.reduce(0) { $0 | $1.rawValue } }
 
         package static var withValues: Options { Options(rawValue: 1) }
-        /// What is told is removed.
+        /// The selected elements are removed.
         package static var removes: Options { Options(rawValue: 2) }
         /// From the other end, or on the other side.
         package static var reversed: Options { Options(rawValue: 4) }
-        /// Only the number of elements, or the length of a value, is told.
+        /// Returns only the number of elements, or the length of a value.
         package static var countsOnly: Options { Options(rawValue: 8) }
         package static var ifAbsent: Options { Options(rawValue: 16) }
         package static var ifPresent: Options { Options(rawValue: 32) }
@@ -90,7 +90,7 @@ package struct CollectionOperation: Sendable {
         package static var byMember: Options { Options(rawValue: 1_024) }
         /// The numbers that are added may have fractions.
         package static var isDecimal: Options { Options(rawValue: 2_048) }
-        /// A list of a hash that has expiries tells the number 1, and behind each value its expiry or 0.
+        /// For a hash that has expiries, `list` returns the number 1, and after each value its expiry or 0.
         package static var withExpiries: Options { Options(rawValue: 4_096) }
         package static var ifEmpty: Options { Options(rawValue: 8_192) }
         package static var ifNotEmpty: Options { Options(rawValue: 16_384) }
@@ -133,7 +133,7 @@ package struct CollectionOperation: Sendable {
         buffer.truncate(to: 0)
         guard first != 0 || second != 0 || options.rawValue >= 0x80 else {
             let head = UInt64(code.rawValue) | UInt64(kind.rawValue) << 8 | UInt64(options.rawValue) << 16
-            // There is room for a word.
+            // Safe because the buffer provides eight bytes.
             return unsafe buffer.append(upTo: 8) {
                 unsafe $0.storeBytes(of: head.littleEndian, as: UInt64.self)
                 return 5
@@ -161,7 +161,7 @@ package struct CollectionOperation: Sendable {
     }
 }
 
-/// What an operation begins with; `nil` from bytes that are none.
+/// The fixed fields at the start of an encoded operation; the initializers return `nil` for malformed bytes.
 package struct OperationHead: Hashable, Sendable {
     package let code: CollectionOperation.Code
     package let kind: CollectionKind
@@ -206,7 +206,7 @@ package struct OperationHead: Hashable, Sendable {
 }
 
 extension CollectionOperation {
-    /// Tells all elements, each followed by its value or score if it has one.
+    /// An operation that returns all elements, each followed by its value or score if it has one.
     package static func listing(of kind: CollectionKind, _ options: Options = []) -> CollectionOperation {
         CollectionOperation(
             kind == .hash || kind == .set ? .list : .range, of: kind,

@@ -3,7 +3,7 @@ package struct CollectionResult: Hashable, Sendable {
     /// Anything but `done` has changed nothing; the numbers are part of the protocol.
     package enum Status: UInt8, Hashable, Sendable {
         case done = 0
-        /// The key holds a string, or a collection of another kind, whose number is told.
+        /// The key holds a string, or a collection of another kind, whose raw value is in ``CollectionResult/number``.
         case wrongKind = 1
         case notAnInteger = 2
         case notADecimal = 3
@@ -11,7 +11,7 @@ package struct CollectionResult: Hashable, Sendable {
         /// A sum is infinite or no number.
         case noFiniteSum = 5
         case indexOutOfRange = 6
-        /// The collection, or what is told of it, would have more bytes than ``CollectionResult/number``.
+        /// The collection or the result would have more bytes than ``CollectionResult/number``.
         case tooManyBytes = 7
         case tooManyElements = 8
         /// The owner does not understand the operation.
@@ -19,7 +19,7 @@ package struct CollectionResult: Hashable, Sendable {
     }
 
     package var number: Int64 = 0
-    /// Each is a variable integer, 0 for none or else its length plus 1, and its bytes.
+    /// The encoded items: each is a variable integer, which is 0 for `nil` or else the length plus 1, followed by its bytes.
     package var items: [UInt8] = []
     package var status = Status.done
     /// Whether there were elements before the operation, and afterwards.
@@ -46,7 +46,7 @@ package struct CollectionResult: Hashable, Sendable {
         }
     }
 
-    /// `nil` if there are no items, or the first stands for none.
+    /// The first item; `nil` if there are no items, or the first one is `nil`.
     package var firstItem: Span<UInt8>? {
         @_lifetime(borrow self) borrowing get {
             let bytes = items.span
@@ -61,7 +61,7 @@ package struct CollectionResult: Hashable, Sendable {
         return cursor.offset - (count - 1)..<cursor.offset
     }
 
-    /// Copies of the items that are there.
+    /// Copies of the items that are not `nil`.
     package var copiedItems: [[UInt8]] {
         var copies: [[UInt8]] = []
         forEachItem { if let item = $0 { copies.append(ByteView.lend(item) { $0.copy }) } }

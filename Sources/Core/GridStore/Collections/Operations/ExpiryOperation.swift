@@ -1,9 +1,9 @@
 private import GridCollections
 private import GridDeterminism
 
-/// What is done with the expiries of the fields of a hash; each returns `nil` for items that make no sense.
+/// The operations on the expiries of hash fields; each returns `nil` for malformed items.
 struct ExpiryOperation {
-    /// What is told of a field in place of its expiry, and of a change; the numbers are those of Redis.
+    /// The reply codes for a field without an expiry and for a change of an expiry; the numbers are those of Redis.
     private enum Outcome: Int64 {
         case missing = -2
         case withoutExpiry = -1
@@ -12,7 +12,7 @@ struct ExpiryOperation {
         case removed = 2
     }
 
-    /// What a field takes more for an expiry, beside a second copy of its name.
+    /// The extra bytes that an expiry adds to a field, besides a second copy of its name.
     private static var overheadByteCount: Int { 32 }
 
     private let run: OperationRun
@@ -108,7 +108,7 @@ struct ExpiryOperation {
 }
 
 extension CollectionResult {
-    /// Adds an item that spells a number.
+    /// Appends a number as an item of decimal digits.
     mutating func append(number: Int64) {
         let digits = DecimalDigits(number)
         append(digits.span)

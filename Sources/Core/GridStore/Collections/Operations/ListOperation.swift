@@ -1,6 +1,6 @@
 private import GridCollections
 
-/// What is done with a list alone; each returns `nil` for items that make no sense.
+/// The operations that apply only to lists; each returns `nil` for malformed items.
 struct ListOperation {
     private let run: OperationRun
 

@@ -1,7 +1,7 @@
 private import GridCollections
 private import GridDeterminism
 
-/// What is done with the members of a hash, a set or a sorted set by their names; each returns `nil` for items that make no sense.
+/// The operations on members of a hash, set or sorted set by name; each returns `nil` for malformed items.
 struct MemberOperation {
     private let run: OperationRun
 
@@ -37,7 +37,7 @@ struct MemberOperation {
         return result
     }
 
-    /// Pages are told whole, and the cursor is the least hash of the next one: so it stays valid when pages are split or merged.
+    /// Scans whole pages; the cursor is the lowest hash of the next page, so it stays valid when pages are split or merged.
     func scan(_ body: borrowing CollectionBody) -> CollectionResult? {
         guard run.head.first >= 0 else { return nil }
         let (elements, start) = (body.header.elements, UInt64(run.head.first))
@@ -165,7 +165,7 @@ struct MemberOperation {
         return result
     }
 
-    /// `nil` when there is no sum, for a reason that the result is given.
+    /// Returns the encoded sum, or `nil` after setting the status of `result` to the error.
     private func sum(_ old: ByteView?, _ difference: ByteView, _ result: inout CollectionResult) -> [UInt8]? {
         func fail(_ status: CollectionResult.Status) -> [UInt8]? {
             result.status = status
@@ -210,7 +210,7 @@ struct MemberOperation {
 }
 
 extension CollectionEditor {
-    /// Removes the members that are counted one behind the other.
+    /// Removes the members in a sequence of length-prefixed names.
     mutating func remove(members: [UInt8]) {
         ByteView.lend(members.span) { members in
             var cursor = ByteCursor(members)

@@ -1,7 +1,7 @@
-/// One ``CollectionOperation`` that is being carried out: it checks the limits and hands the work to whoever knows the code.
+/// One execution of a ``CollectionOperation``, which checks the limits and dispatches on the operation's code.
 struct OperationRun {
     let head: OperationHead
-    /// How many bytes the collection, and what is told of it, may have.
+    /// The maximum size in bytes of the collection, and of the result.
     let limit: Int
     /// Whether another copy may have members that this one lacks.
     let mayDiverge: Bool
@@ -53,7 +53,7 @@ struct OperationRun {
         return result
     }
 
-    /// Why an operation that adds elements is not even begun.
+    /// The limit that an operation that adds elements would exceed, if any; it is checked before anything changes.
     @inline(__always)
     private func refusal(by body: borrowing CollectionBody) -> CollectionResult.Status? {
         switch head.code {
@@ -62,7 +62,7 @@ struct OperationRun {
             .removeEqual, .replace, .expiries, .expire:
             return nil
         }
-        // Each item has a byte at least, so far from the limits they need not be counted.
+        // Each item takes at least one byte, so far from the limits the items need not be counted.
         if body.byteCount &+ 2 &* (1 &+ Self.recordOverhead) &* items.count <= limit,
             body.count &+ items.count <= CollectionKind.maximumElementCount
         {
@@ -73,7 +73,7 @@ struct OperationRun {
         let count =
             head.code == .apply ? 0 : head.code == .push || head.kind == .set ? itemCount : itemCount / 2
         let growth = items.count + (head.kind == .list ? 1 : Self.recordOverhead) * count
-        // Removals make room when it is needed.
+        // Removal records do not count, because they are dropped when the room is needed.
         let held = body.header.elements.byteCount - body.header.removalByteCount
         // A sorted set has its members twice.
         if held + body.header.ranking.byteCount + (head.kind == .sortedSet ? 2 : 1) * growth > limit {
@@ -82,7 +82,7 @@ struct OperationRun {
         return body.count + count > CollectionKind.maximumElementCount ? .tooManyElements : nil
     }
 
-    /// `nil` when the operation makes no sense.
+    /// Runs the operation; returns `nil` if it is malformed or does not apply to this kind of collection.
     @inline(__always)
     private func dispatch(_ editor: inout CollectionEditor) -> CollectionResult? {
         let (members, list) = (

@@ -1,4 +1,4 @@
-/// What is done with the elements of a list or a sorted set by their order; each returns `nil` for items that make no sense.
+/// The operations on elements of a list or sorted set by their order; each returns `nil` for malformed items.
 struct RangeOperation {
     private let run: OperationRun
 
