@@ -1,11 +1,11 @@
 private import GridCollections
 package import GridIdentity
 
-/// Where the clients of a node are sent; from any thread.
+/// The state by which a node directs cluster and Sentinel clients to other nodes; any thread may use it.
 package final class ClientRouting: Sendable {
     /// The node is about to leave, and redirects cluster clients.
     package struct Drain: Sendable {
-        /// Those that it has been master of.
+        /// The slots that this node has been the master of.
         let slots: SlotSet
         /// The node that serves a slot instead; `nil` if no other node stays.
         let master: @Sendable (KeySlot) -> NodeAddress?

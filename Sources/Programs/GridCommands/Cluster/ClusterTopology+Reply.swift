@@ -11,7 +11,7 @@ extension ClusterTopology {
         case .localID: writer.writeBulk(members.first(where: \.isLocal)?.id ?? "")
         case .localShardID: writer.writeBulk(members.first(where: \.isLocal)?.shardID ?? "")
         case .redirection(let slot):
-            // Exactly one member has it.
+            // Exactly one member is the master of the slot.
             for member in members where member.ranges.contains(where: { $0.contains(slot.index) }) {
                 writer.writeError(Self.redirection(of: slot, to: member.address))
             }
@@ -51,7 +51,7 @@ extension ClusterTopology {
                 writer.writeInteger(Int64(range.lowerBound))
                 writer.writeInteger(Int64(range.upperBound))
             }
-            // A shard has the same replicas for all its ranges, so it gets one in each zone; that one finds the nearest owner.
+            // A shard lists one set of replicas for all its ranges, so list one per zone; that node forwards to the nearest owner.
             var zones: Set<String> = []
             let replicas = assignments.filter { $0.master == position }.flatMap(\.replicas)
                 .filter { zones.insert(members[$0].zone).inserted }

@@ -11,7 +11,7 @@ package import GridReplication
 ///
 /// A client that asks another node is answered all the same.
 package struct ClusterTopology: Hashable, Sendable {
-    /// How a client wants to be told.
+    /// The form in which a client asks for the topology.
     package enum Form: Hashable, Sendable {
         case slots
         case shards
@@ -19,7 +19,7 @@ package struct ClusterTopology: Hashable, Sendable {
         case summary
         case localID
         case localShardID
-        /// As the error that names the node for a slot.
+        /// The `MOVED` error that names the master of a slot.
         case redirection(KeySlot)
     }
 
@@ -29,7 +29,7 @@ package struct ClusterTopology: Hashable, Sendable {
         let id: String
         /// Where the node serves clients.
         let address: NodeAddress
-        /// 0 if it has none.
+        /// The port at which the node presents itself as a replica; 0 if it has none.
         let replicaPort: UInt16
         let zone: String
         let isLocal: Bool
@@ -89,7 +89,7 @@ package struct ClusterTopology: Hashable, Sendable {
     /// The ID of a node, which stays the same when it restarts under its name.
     package static func id(of node: NodeID) -> String { id(of: node, as: "master") }
 
-    /// An ID that is different for every life of a node.
+    /// Returns an ID that changes with every restart of the node.
     package static func runID(of node: NodeID) -> String { id(of: node, as: "\(node.epoch)") }
 
     static func id(of node: NodeID, as role: String) -> String {

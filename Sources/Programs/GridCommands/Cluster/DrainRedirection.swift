@@ -6,14 +6,14 @@ import GridIdentity
 /// One `MOVED` makes a cluster client refresh its slot map, and it is an error for a plain client. The two cannot be told apart for
 /// sure, so a connection is redirected for one slot only, and not at all if it mostly asks for the slots of other nodes.
 struct DrainRedirection: Sendable {
-    /// For so long the slot stays redirected, so that a later request for a key cannot overtake the one that is sent again.
+    /// How long the slot stays redirected, so that a later request for a key cannot overtake the one that the client resends.
     private static let duration = Duration.milliseconds(250)
 
     private var redirected: (slot: KeySlot, until: WallTime)?
     /// The requests for slots of this node, minus twice those for others.
     private var evidence = 0
 
-    /// A request `isLast` if the client has sent nothing behind it.
+    /// Returns whether to redirect a request for `slot`; `isLast` means that the client has sent nothing after it.
     mutating func redirects(
         _ slot: KeySlot, of drain: ClientRouting.Drain, isLast: Bool, isClusterClient: Bool, at now: WallTime
     ) -> Bool {

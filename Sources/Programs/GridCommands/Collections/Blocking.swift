@@ -6,7 +6,7 @@ package struct Awaited: Hashable, Sendable {
     package let keys: [[UInt8]]
     let kind: CollectionKind
 
-    /// The same for each key alone, once.
+    /// One value for each distinct key.
     package var each: [Awaited] { Set(keys).map { Awaited(keys: [$0], kind: kind) } }
 }
 
@@ -28,7 +28,7 @@ struct Blocking: Sendable {
         self.attempt = attempt
     }
 
-    /// Reads a timeout in seconds, of which 0 is none.
+    /// Reads a timeout in seconds and returns the deadline; `nil`, as for a timeout of 0, means waiting forever.
     static func end(_ request: RESPRequest, at index: Int, after now: WallTime) throws(CommandError)
         -> WallTime?
     {

@@ -81,7 +81,7 @@ extension RESPRequest {
         return number
     }
 
-    /// A number that is at least `minimum`; anything else is refused in these words.
+    /// Reads an integer of at least `minimum`; otherwise throws an error with the text `words`.
     func number(at index: Int, atLeast minimum: Int64, else words: String) throws(CommandError) -> Int64 {
         guard let number = integer(at: index), number >= minimum else { throw CommandError("ERR \(words)") }
         return number
@@ -92,7 +92,7 @@ extension RESPRequest {
         try number(at: index, atLeast: 0, else: "value is out of range, must be positive")
     }
 
-    /// An argument as a floating-point number, after so many bytes; `nil` when it is none.
+    /// Parses an argument, without its first `offset` bytes, as a floating-point number; returns `nil` if it is not one.
     func decimal(at index: Int, skipping offset: Int = 0) -> Double? {
         Double(spelledIn: span(at: index).extracting(droppingFirst: offset))
     }
@@ -116,7 +116,7 @@ extension Double {
         self = number
     }
 
-    /// Up to 15 digits and their power of ten are exact, so their quotient is rounded correctly.
+    /// Parses a short decimal; up to 15 digits and their power of ten are exact as doubles, so the quotient is rounded correctly.
     private init?(shortDecimal digits: Span<UInt8>) {
         guard (1...15).contains(digits.count) else { return nil }
         var (number, divisor) = (0, 1)
@@ -145,7 +145,7 @@ extension Score {
 }
 
 extension ClientState {
-    /// Carries out an operation on the collection under `key`; any owner may answer a read of level `one`.
+    /// Returns the request for an operation on the collection under `key`; any owner may answer a read of level `one`.
     func operate(_ operation: CollectionOperation, on key: [UInt8]) -> CacheRequest {
         let update = EntryUpdate(key: key, operation, expiry: keptExpiry)
         return .update(update, concern: concern(isRead: update.isRead))
@@ -157,6 +157,6 @@ extension ClientState {
         return readsOneCopy ? .local : .one
     }
 
-    /// For what a command leaves to chance; a script that runs again draws the same.
+    /// Returns a seed for a command's random choices; a script that runs again gets the same seeds.
     mutating func nextSeed() -> Int64 { Int64(truncatingIfNeeded: random.next()) }
 }

@@ -2,7 +2,7 @@ import GridCollections
 import GridReplication
 import GridStore
 
-/// How what came of an operation on a collection becomes a reply.
+/// How the result of a collection operation becomes a reply.
 enum CollectionReply: UInt8, Hashable, Sendable {
     case number
     case okay
@@ -12,7 +12,7 @@ enum CollectionReply: UInt8, Hashable, Sendable {
     case first
     case firstScore
     case firstIndex
-    /// An array with null for what is no member.
+    /// An array of the items, with null for each missing member.
     case values
     case scores
     case flags
@@ -122,7 +122,7 @@ extension CommandError {
 
     static var noSuchKey: CommandError { CommandError("ERR no such key") }
 
-    /// Why an operation has done nothing; the words for sums depend on the `reply` that was expected.
+    /// Creates the error for a failed operation; the message for a sum that is not finite depends on the expected `reply`.
     init(_ result: CollectionResult?, as reply: CollectionReply = .number) {
         switch result?.status {
         case .wrongKind: self = .wrongType
@@ -147,7 +147,7 @@ extension CommandError {
 }
 
 extension CacheAnswer {
-    /// What came of an operation on a collection that was carried out.
+    /// The result of a collection operation; throws its error if the operation failed.
     var collection: CollectionResult {
         get throws(CommandError) {
             guard let result = update.collection, result.status == .done else {

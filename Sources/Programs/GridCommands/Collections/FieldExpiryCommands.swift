@@ -99,7 +99,7 @@ enum FieldExpiryCommands {
     {
         let options = try FieldOptions(request, isForSet: true)
         try checkFields(after: options.end, in: request, width: 2)
-        // `refuseTime` tells what is wrong.
+        // For a bad time, the fallback handler `refuseTime` reports the error.
         guard let time = try? (options.time(in: request, at: client.now) ?? 0) else { return nil }
         let isPast = time > 0 && time <= client.now.milliseconds
         return try operate(
@@ -208,7 +208,7 @@ private struct FieldOptions {
         }
     }
 
-    /// As an operation takes it: −1 to keep the expiry, and 0 for none; `nil` if nothing was said.
+    /// Returns the expiry as an operation encodes it, with −1 for `KEEPTTL` and 0 for `PERSIST`; `nil` without an expiry option.
     func time(in request: RESPRequest, at now: WallTime) throws(CommandError) -> Int64? {
         switch expiry {
         case nil: nil
@@ -234,7 +234,7 @@ extension RESPRequest {
 }
 
 extension ClientState {
-    /// A member of an older release could not hold such a hash.
+    /// Throws if the cluster has a member of an older release, which cannot store hashes with expiring fields.
     func requireFieldExpiry() throws(CommandError) {
         if let refusal = facilities.collections?.fieldExpiryRefusal {
             throw CommandError(refusal, isUpdate: true)

@@ -1,7 +1,7 @@
 import GridReplication
 import GridStore
 
-/// Redis looks at the key of some commands before it looks at their other arguments, so what a bad argument gets depends on the key.
+/// Builds commands for which Redis checks the key before the other arguments, so that the reply to a bad argument depends on the key.
 struct LateRefusal {
     /// The row of such a command; `writeAbsence` gives the reply when there is no such key.
     static func specification(

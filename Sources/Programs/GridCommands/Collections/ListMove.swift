@@ -15,7 +15,7 @@ struct ListMove: Sendable {
             _ in
             attempt(until: end, isFirst: false)
         }
-        // The primary that is asked so tells a waiting node of the next change.
+        // Count at the primary, because that also makes the primary notify this node of the key's next change.
         return .proceed([
             .update(EntryUpdate(key: source, CollectionOperation(.count, of: .list)), concern: .one)
         ]) {

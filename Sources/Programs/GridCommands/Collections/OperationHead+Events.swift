@@ -11,9 +11,9 @@ extension OperationHead {
         }
     }
 
-    /// What Redis calls the event of the operation that `operand` is, and that has returned `number`.
+    /// Returns the Redis event name for the operation `operand`, whose result was `number`; `nil` if it has no event.
     func eventWord(of operand: [UInt8], telling number: Int64) -> String? {
-        // Members have only got a new stamp.
+        // No member was added or removed; at most their timestamps were renewed.
         if number == 0, code == .remove || code == .put && kind == .set { return nil }
         let (letter, isReversed) = (
             kind == .hash ? "h" : kind == .set ? "s" : "z", options.contains(.reversed)

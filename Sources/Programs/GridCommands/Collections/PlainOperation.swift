@@ -7,7 +7,7 @@ struct PlainOperation: Sendable {
         case any
         case none
         case pairs
-        /// Pairs of a score and a member, which change places.
+        /// Pairs of a score and a member, which the operation takes in the opposite order.
         case scored
     }
 

@@ -10,11 +10,11 @@ struct Popping: Sendable {
     private let keys: [[UInt8]]
     private let kind: CollectionKind
     private let fromEnd: Bool
-    /// `nil` for the commands that pop one element, and tell it beside the key.
+    /// `nil` for the commands that pop one element and reply with it next to the key, without a nested array.
     private var count: Int64?
     private var blocks = true
     private var end: WallTime?
-    /// A waiter goes on waiting while a key holds something else.
+    /// Whether the command has blocked before; it then keeps waiting, instead of failing, if a key has the wrong type.
     private var hasWaited = false
 
     /// `key … timeout`.
@@ -51,7 +51,7 @@ struct Popping: Sendable {
         }
     }
 
-    /// Reads which side is meant.
+    /// Returns `true` for `RIGHT` or `MAX`, and `false` for `LEFT` or `MIN`.
     static func isEnd(_ request: RESPRequest, at index: Int, of kind: CollectionKind) throws(CommandError)
         -> Bool
     {

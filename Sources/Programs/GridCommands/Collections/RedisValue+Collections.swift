@@ -1,7 +1,7 @@
 import GridRDB
 import GridStore
 
-// Between the values of payloads and the collections of the store.
+// Conversions between the values in `DUMP` payloads and the collections of the store.
 extension RedisValue {
     /// The collection of which ``CollectionOperation/listing(of:_:)`` has this result.
     init(_ kind: CollectionKind, listed result: CollectionResult) {

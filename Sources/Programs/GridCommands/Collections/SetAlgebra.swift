@@ -2,9 +2,9 @@ import GridCollections
 import GridReplication
 import GridStore
 
-/// The union, intersection or difference of sets or sorted sets, which the node that was asked makes of their members.
+/// The union, intersection or difference of sets or sorted sets, which the entry node computes from their members.
 ///
-/// For a reply the keys are read side by side, like those of `MGET`. A result that is stored is made in a ``OptimisticTransaction``.
+/// For a reply the keys are read concurrently, as for `MGET`. A result that is stored is computed in an ``OptimisticTransaction``.
 struct SetAlgebra: Sendable {
     enum Rule: Sendable {
         case union, intersection, difference
@@ -65,7 +65,7 @@ struct SetAlgebra: Sendable {
         }
     }
 
-    /// Redis tells a key of the wrong type before a bad option.
+    /// Fails with `error`, or with `WRONGTYPE` if a key has the wrong type, which Redis reports before a bad option.
     func refuse(with error: CommandError, _ client: ClientState) -> CommandOutcome {
         .proceed(keys.map { client.operate(CollectionOperation(.count, of: .set), on: $0) }) {
             answers, _ throws(CommandError) in
@@ -81,7 +81,7 @@ struct SetAlgebra: Sendable {
         .runOptimistically(
             OptimisticTransaction(of: keys + [target]) { workspace, client throws(CommandError) in
                 var operands = SetOperands(keys, of: kind, for: rule)
-                // Every round leaves less unknown.
+                // The loop ends because every round learns more about the operands.
                 while !operands.isComplete {
                     var answers: [CacheAnswer] = []
                     for request in operands.requests(for: client) {
@@ -103,7 +103,7 @@ struct SetAlgebra: Sendable {
         var sources = zip(operands.operands, weights).map {
             (members: $0.members ?? [], count: $0.count, weight: $1)
         }
-        // Sums depend on the order, and Redis begins with the smallest key.
+        // Floating-point sums depend on the order, and Redis begins with the smallest set.
         if rule != .difference { sources.sort { $0.count < $1.count } }
         for (number, source) in sources.enumerated() {
             for (member, given) in source.members {

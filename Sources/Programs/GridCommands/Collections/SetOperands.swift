@@ -4,8 +4,8 @@ import GridStore
 
 /// The members of the keys of a ``SetAlgebra``, read in up to three rounds.
 ///
-/// Only the members of one key, the *leader*, can be in an intersection or a difference. So a key that is much larger is asked for
-/// those instead of being listed.
+/// An intersection or a difference can contain only members of one key, the *leader*: the smallest set, or the first one for a
+/// difference. So a much larger set is not listed; the leader's members are looked up in it instead.
 struct SetOperands: Sendable {
     typealias Members = [(member: [UInt8], score: Double)]
 
@@ -56,7 +56,7 @@ struct SetOperands: Sendable {
         for ((index, question), answer) in zip(questions, answers) {
             switch question {
             case .listing(let kind, _):
-                // Of two questions about one key, the first counts unless it has found the wrong kind.
+                // A key may be listed both as a set and as a sorted set. The first answer counts, unless it reports the wrong type.
                 let isWrong = answer.update.collection?.status == .wrongKind
                 guard index != listed, !isWrong || kind == kinds.last || operands[index].kind != nil else {
                     continue

@@ -137,7 +137,7 @@ struct Sorting: Sendable {
         return isDescending ? rows.reversed().map(\.element) : rows.map(\.element)
     }
 
-    /// `#` is the element; otherwise it takes the place of the first star in the name of a string, or of a hash with `->field`.
+    /// Resolves a `BY` or `GET` pattern: `#` is the element, which otherwise replaces the first `*` in a key or in `key->field`.
     private func value(
         of element: [UInt8], by pattern: [UInt8], _ workspace: inout Workspace,
         _ client: borrowing ClientState
@@ -162,7 +162,7 @@ struct Sorting: Sendable {
 }
 
 extension ClientState {
-    /// Under which name a key is kept that the table of commands does not know to be one; the client must be allowed to read it.
+    /// Returns the stored name of a key that a `BY` or `GET` pattern yields; throws unless the user may read the key.
     fileprivate func name(ofFurtherKey key: [UInt8]) throws(CommandError) -> [UInt8] {
         guard user?.permissions.contains(where: { $0.cover(key: key, for: .read) }) == true else {
             throw CommandError("NOPERM No permissions to access a key")

@@ -4,12 +4,12 @@ import GridNode
 import GridReplication
 import GridStore
 
-/// The version of memcached that clients are told.
+/// The memcached version reported to clients.
 ///
-/// They enable features by it, and libmemcached refuses a major version of 0.
+/// Clients enable features by it, and libmemcached refuses a major version of 0.
 let advertisedMemcachedVersion = "1.6.18"
 
-/// What clients of the memcached protocols are told.
+/// Replies and helpers for clients of the memcached protocols.
 extension ClientState {
     /// Writes one line, unless the client wants no reply.
     mutating func writeLine(_ text: String) {
@@ -57,7 +57,7 @@ extension ClientState {
         return ItemStorage.refuse(replacing: KeySpace.zero.name(of: key), self)
     }
 
-    /// What `exptime` means: 0 for the standard, up to 30 days from now on, otherwise seconds since 1970.
+    /// Converts an `exptime`: 0 means the default TTL, up to 30 days is relative, and more is seconds since 1970.
     func expiry(afterSeconds seconds: Int64) -> EntryUpdate.ExpiryChange {
         guard seconds != 0 else { return defaultExpiry }
         guard seconds > 0 else { return .requested(now, at: now) }
@@ -76,7 +76,7 @@ extension ClientState {
     /// Whether every member can hold an ``ItemMark``.
     var mayMarkItems: Bool { facilities.replica?.ownership.membersWithoutItemMarks.isEmpty ?? false }
 
-    /// The node, if ``mayMarkItems``.
+    /// Returns the node's replica; throws unless every member supports an ``ItemMark``.
     @discardableResult
     func replicaForMarks() throws(CommandError) -> Replica {
         let older = facilities.replica?.ownership.membersWithoutItemMarks ?? []

@@ -9,7 +9,7 @@ extension CommandError {
         CommandError("SERVER_ERROR too much contention on this item; try again later")
     }
 
-    /// The error as clients of the text protocol know it, whoever has found the reason.
+    /// The error as a line of the memcached text protocol; errors in Redis wording are translated.
     var memcachedLine: String {
         let text = String(decoding: message, as: UTF8.self)
         if text.hasPrefix("CLIENT_ERROR ") || text.hasPrefix("SERVER_ERROR ") { return text }

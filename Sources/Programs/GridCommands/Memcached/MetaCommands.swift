@@ -1,9 +1,9 @@
 private import GridDeterminism
 private import GridReplication
 
-/// The commands of memcached with two letters.
+/// The meta commands of memcached.
 ///
-/// In quiet mode (`q`) neither a success without a value nor a miss of `mg` is told.
+/// Quiet mode (`q`) suppresses the reply to a success without a value, and to a miss of `mg`.
 let metaCommands: [CommandSpecification] = [
     .init("mg", arity: -2, .readsOnly, keys: .one, metaGet),
     .init("ms", arity: -2, .writes, keys: .one, metaSet),
@@ -141,7 +141,7 @@ extension MetaRequest {
         }
     }
 
-    /// Writes a code and what the client wants to be told, unless it is usual and the client is quiet.
+    /// Writes a return code and the requested flags; in quiet mode, writes nothing if `isUsual`.
     fileprivate func write(
         _ code: String, _ held: HeldItem? = nil, token: UInt64? = nil, isUsual: Bool = false,
         to client: inout ClientState

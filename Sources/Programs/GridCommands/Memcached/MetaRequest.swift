@@ -1,7 +1,7 @@
 import GridDeterminism
 private import GridIdentity
 
-/// A command of two letters: `name key [length] flag …`, where a flag is a letter that a token may follow.
+/// A meta command: `name key [length] flag …`, where a flag is a letter that a token may follow.
 struct MetaRequest: Sendable {
     private struct Flag: Hashable, Sendable {
         let letter: UInt8
@@ -62,7 +62,7 @@ struct MetaRequest: Sendable {
         return number
     }
 
-    /// What the client wants to be told, in the order in which it asked.
+    /// Returns the reply flags that the client asked for, in the order in which it asked.
     func answers(about held: HeldItem?, orToken fallback: UInt64? = nil, at now: WallTime) -> String {
         let item = held?.item
         return flags.map { flag in

@@ -29,7 +29,7 @@ extension RESPParser {
         } else {
             return nil
         }
-        // Without its token a `cas` is no command, and what follows is read as the next one.
+        // A `cas` without its token is invalid, so the data that follows is parsed as the next command.
         let wordCount = place + (request.isKeyword("CAS", at: 0) ? 2 : 1)
         guard request.count >= wordCount, let count = request.integer(at: place), count >= 0 else {
             return nil

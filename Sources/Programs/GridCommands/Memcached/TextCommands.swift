@@ -2,7 +2,7 @@ private import GridCollections
 private import GridIdentity
 private import GridReplication
 
-// The commands of memcached in words; see `MetaCommands.swift` for those of two letters.
+// The classic text commands of memcached; see `MetaCommands.swift` for the meta commands.
 
 extension CommandTable {
     /// The commands of the memcached protocol; those of the binary one are counted and paused under these names, too.
@@ -33,7 +33,7 @@ private let textCommands: [CommandSpecification] = [
 
 private let badFormat = CommandError("CLIENT_ERROR bad command line format")
 
-/// Reads whether the client wants no reply, which the word at `index` says.
+/// Suppresses the reply if the argument at `index` is `noreply`.
 private func heed(_ request: RESPRequest, at index: Int, _ client: inout ClientState) {
     client.isSilent = request.count > index && request.isKeyword("NOREPLY", at: index)
 }
@@ -194,7 +194,7 @@ private func acceptVerbosity(
     return .replied
 }
 
-/// `stats`; there are no kinds of statistics.
+/// `stats`; with an argument, such as `stats slabs`, the reply is empty.
 private func tellStatistics(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
     guard request.count > 1 else { return .administer(.listStatistics) }
     client.writeLine("END")

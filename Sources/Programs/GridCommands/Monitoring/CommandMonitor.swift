@@ -2,12 +2,12 @@ private import GridCollections
 import GridDeterminism
 import GridIdentity
 
-/// Tells clients what others ask, line by line; from any thread.
+/// Sends `MONITOR` clients a line for each command; any thread may use it.
 package final class CommandMonitor: Sendable {
-    /// Takes a line without its end, on any thread.
+    /// A callback that takes a line without its CRLF, and is called on any thread.
     package typealias Receiver = @Sendable (String) -> Void
 
-    /// So much is told of what one script calls: it is kept, and quoted outside of the limits of the script.
+    /// The limit on the reported commands of one script run, because buffering and quoting them is outside the script's own limits.
     static let maximumScriptedByteCount = 256 << 10
 
     private let receivers = Locked<[Int64: Receiver]>([:])
@@ -15,7 +15,7 @@ package final class CommandMonitor: Sendable {
 
     init(_ supervision: Supervision) { self.supervision = supervision }
 
-    /// Whether anybody wants to be told.
+    /// Whether any client runs `MONITOR`.
     var isWatched: Bool { supervision[.monitor] }
 
     package func insert(_ client: Int64, _ receiver: @escaping Receiver) {

@@ -1,13 +1,13 @@
 package import GridCollections
 
-/// What clients have asked, command by command, and which errors they got.
+/// The call and error counts of clients, by command.
 package struct CommandStatistics: Hashable, Sendable {
-    /// So many kinds of errors are told apart in one place, as by Redis, because scripts can make up any number.
+    /// The limit on the distinct error kinds in one tally, as in Redis, because scripts can invent any number of them.
     static let maximumErrorKindCount = 128
     /// What further kinds are counted under, as by Valkey.
     static let furtherErrorKinds = "ERRORSTATS_OVERFLOW"
 
-    /// By the full name of the command, such as `config|get`; without those that nobody has used.
+    /// The counts by full command name, such as `config|get`; unused commands are left out.
     package private(set) var commands: [String: CommandCounts] = [:]
     /// How often there was an error, by its first word.
     package private(set) var errors: [String: UInt64] = [:]
@@ -19,7 +19,7 @@ package struct CommandStatistics: Hashable, Sendable {
     /// How many errors there were.
     package var errorCount: UInt64 { errors.values.reduce(0, +) }
 
-    /// Adds what was counted elsewhere, with all the kinds of errors that were told apart there.
+    /// Adds the counts of `other`, keeping all its error kinds even beyond the limit.
     package mutating func add(_ other: CommandStatistics) {
         for (name, counts) in other.commands { add(counts, of: name) }
         errors.merge(other.errors, uniquingKeysWith: +)

@@ -3,10 +3,10 @@ package import GridDeterminism
 package import GridMonitoring
 private import Synchronization
 
-/// What the clients of one loop have asked, command by command, and which errors they got.
+/// Counts the calls, durations and errors of each command for the clients of one event loop.
 ///
-/// Calls are counted and measured one by one. A ``KeyedCommand`` mostly takes hardly longer than two looks at the clock, so these are
-/// measured in samples: of those that begin in one millisecond the first is measured, and the others count as much.
+/// Calls are counted and timed individually, except *plain calls*: those of a ``KeyedCommand``, which usually take little longer than two
+/// clock reads. Of the plain calls of a command in one millisecond only the first is timed, and the others count with its duration.
 /// A command whose cost depends on what its key holds is always measured.
 ///
 /// The thread of the loop counts; any thread may read.
@@ -17,14 +17,14 @@ package final class CommandTally: Sendable {
         let nanoseconds = Atomic<UInt64>(0)
         let rejectedCount = Atomic<UInt64>(0)
         let failedCount = Atomic<UInt64>(0)
-        /// How long the latest plain call took that was measured.
+        /// The duration of the latest plain call that was timed.
         let sampleInNanoseconds = Atomic<UInt64>(0)
         /// The millisecond in which the latest plain call began that was to be measured.
         let sampledAt = Atomic<UInt64>(0)
-        /// The same by ``clock``, in nanoseconds.
+        /// When that call began by ``clock``, in nanoseconds.
         let sampleBeganAt = Atomic<UInt64>(0)
         let isAlwaysMeasured = Atomic(false)
-        /// From when a quick call of such a command is a sample again, in nanoseconds.
+        /// For a command that is always timed: the time in nanoseconds from which the next quick call goes into the histograms.
         let nextSampleAt = Atomic<UInt64>(0)
     }
 
@@ -32,9 +32,9 @@ package final class CommandTally: Sendable {
     let clock: @Sendable () -> Instant
     /// One for each ``CommandPlace/number``.
     private let rows = InlineArray<336, Row> { _ in Row() }
-    /// The errors; nothing is known of the commands here.
+    /// The error counts; the per-command parts of this value stay empty.
     private let errors = Locked(CommandStatistics())
-    /// How long the calls took that were measured, like ``rows``.
+    /// The histogram of the timed calls of each command, indexed like ``rows``.
     private let latencies = Locked([LatencyCounts?]())
     private let isTrackingLatencies = Atomic(true)
     private let ledger: Locked<FamilyLedger>
@@ -53,7 +53,7 @@ package final class CommandTally: Sendable {
 
     // MARK: The loop's thread
 
-    /// When a plain call begins, if it is to be measured.
+    /// Returns the start time of a plain call if it is to be timed, otherwise `nil`.
     @inline(__always)
     func startOfPlainCall(of command: CommandPlace, at now: WallTime) -> Instant? {
         let sampledAt = rows[Int(command.number)].sampledAt.load(ordering: .relaxed)
@@ -71,7 +71,7 @@ package final class CommandTally: Sendable {
         return start
     }
 
-    /// Has the next plain call of a command measured.
+    /// Makes sure that the next plain call of `command` is timed.
     func measureNextCall(of command: CommandPlace) {
         rows[Int(command.number)].sampledAt.store(0, ordering: .relaxed)
     }
@@ -91,7 +91,7 @@ package final class CommandTally: Sendable {
 
     /// Counts calls that this node has answered by itself; returns `false`, having done nothing, if they have to be timed.
     ///
-    /// That they have if they were measured, or their reply is huge.
+    /// Calls have to be timed if they have a `start`, or if the pending replies are huge.
     @inline(__always)
     func countUntimedCalls(_ count: Int, of command: CommandPlace, since start: Instant?, replyByteCount: Int)
         -> Bool
@@ -101,13 +101,13 @@ package final class CommandTally: Sendable {
         return true
     }
 
-    /// Counts such calls, and remembers the last one, which was received as `spelling`, if they took long.
+    /// Counts calls that have to be timed, and logs the last one, whose request is `spelling`, if they were slow.
     @inline(never)
     func countTimedCalls(
         _ count: Int, of command: CommandPlace, since start: Instant?, spelling: Span<UInt8>,
         of client: borrowing ClientState
     ) {
-        // The latest sample began in the same millisecond.
+        // Without a start time, use that of the latest sample, which began in the same millisecond.
         let start =
             start ?? Instant(nanoseconds: rows[Int(command.number)].sampleBeganAt.load(ordering: .relaxed))
         guard let duration = countPlainCalls(count, of: command, since: start) else { return }
@@ -135,7 +135,7 @@ package final class CommandTally: Sendable {
     /// Notes the time of a plain call that was not measured, and is about to be counted, if the wall clock shows it to be slow.
     @inline(never)
     func noteUnmeasuredCall(of command: CommandPlace, lasting duration: Duration) {
-        // One tick of that clock may be any shorter time.
+        // A difference of one wall-clock tick may stand for any shorter time.
         guard duration > .milliseconds(1) else { return }
         addToLedger(1, of: command, nanoseconds: duration.wholeNanoseconds)
     }
@@ -151,13 +151,13 @@ package final class CommandTally: Sendable {
         return duration
     }
 
-    /// It precedes the counting of the calls, or a reader could take them for unmeasured ones.
+    /// Adds timed calls to the ledger; call it before counting them, or a concurrent reader could take them for untimed calls.
     private func addToLedger(_ count: UInt64, of command: CommandPlace, nanoseconds: UInt64) {
         let earlierCount = rows[Int(command.number)].callCount.load(ordering: .relaxed)
         ledger.withLock { $0.addCalls(count, of: command, nanoseconds: nanoseconds, after: earlierCount) }
     }
 
-    /// Counts a call that is carried out later, as a part of another one.
+    /// Counts a command that is queued after `MULTI`, and runs later as part of `EXEC`.
     func countQueuedCall(of command: CommandPlace) { rows[Int(command.number)].callCount.increase(by: 1) }
 
     /// Counts an error with which a command was answered; `isRejected` when it had not even begun.
@@ -196,7 +196,7 @@ package final class CommandTally: Sendable {
 
     // MARK: Any thread
 
-    /// Whether it is kept how the times of calls are distributed.
+    /// Whether latency histograms are kept.
     package var tracksLatencies: Bool {
         get { isTrackingLatencies.load(ordering: .relaxed) }
         set {
@@ -205,7 +205,7 @@ package final class CommandTally: Sendable {
         }
     }
 
-    /// Has the next plain call of each command measured.
+    /// Makes sure that the next plain call of each command is timed.
     private func sampleAnew() {
         for index in rows.indices {
             rows[index].sampledAt.store(0, ordering: .relaxed)

@@ -42,13 +42,13 @@ struct FamilyLedger: Sendable {
         counts[commands[Int(place.number)].family].addError(ErrorCause(kind: kind))
     }
 
-    /// The counts with the untimed calls; `callCount` tells all calls of a command by its number.
+    /// Returns the counts including untimed calls; `callCount` returns the total calls of the command with a given number.
     mutating func totals(callCount: (Int) -> UInt64) -> [CommandFamily: FamilyCounts] {
         for number in commands.indices { catchUp(number, to: callCount(number)) }
         return Dictionary(uniqueKeysWithValues: zip(CommandFamily.allCases, counts))
     }
 
-    /// The caller counts the calls of each command from zero again; `takeCallCount` tells how many there were.
+    /// Accounts for all calls so far when the caller resets its counters; `takeCallCount` returns a command's count and zeroes it.
     mutating func restart(takeCallCount: (Int) -> UInt64) {
         for number in commands.indices {
             catchUp(number, to: takeCallCount(number))

@@ -2,7 +2,7 @@ private import GridCollections
 import GridDeterminism
 private import Synchronization
 
-/// How long commands took that took long, by the second.
+/// The history behind `LATENCY`: the duration of the slowest command in each second that had a slow one.
 package final class LatencyLog: Sendable {
     /// The longest time within one second.
     struct Sample: Hashable, Sendable {
@@ -18,7 +18,7 @@ package final class LatencyLog: Sendable {
     private static let maximumCount = 160
 
     private let state = Locked(State())
-    /// From how many milliseconds on a command took long; 0 when none does.
+    /// The duration in milliseconds from which a command is recorded; 0 turns recording off.
     private let threshold = Atomic<Int64>(0)
 
     package var thresholdInMilliseconds: Int64 {
@@ -47,7 +47,7 @@ package final class LatencyLog: Sendable {
         state.withLock { ($0.samples, $0.longest) }
     }
 
-    /// Returns whether there was anything.
+    /// Clears the log; returns whether it had any samples.
     func removeAll() -> Bool {
         state.withLock { state in
             defer { state = State() }

@@ -4,7 +4,7 @@ private import Synchronization
 
 /// The last commands that took long, with the time for which they waited for other nodes.
 package final class SlowLog: Sendable {
-    /// As Redis shortens them.
+    /// The limits to which a logged command is truncated, as in Redis.
     private static let maximumArgumentCount = 32
     private static let maximumArgumentByteCount = 128
     private static let maximumSpellingByteCount = 1_024
@@ -25,21 +25,21 @@ package final class SlowLog: Sendable {
         }
     }
 
-    /// An overloaded node logs every request, and few are ever read: a short one is parsed only then.
+    /// A logged request; a short one is parsed only when read, because an overloaded node logs every request and few are ever read.
     fileprivate enum Request: Hashable, Sendable {
         case arguments([[UInt8]])
         case spelling([UInt8])
     }
 
     private struct State {
-        /// Up to twice as many as count, so that the oldest are dropped together.
+        /// Holds up to twice `maximumCount` entries, so that the oldest can be dropped in bulk.
         var entries: [Entry] = []
         var nextNumber: Int64 = 0
         var maximumCount = 128
     }
 
     private let state = Locked(State())
-    /// From how many microseconds on a command took long; negative when none does.
+    /// The duration in microseconds from which a command is logged; a negative value turns logging off.
     private let threshold = Atomic<Int64>(10_000)
     private let supervision: Supervision
 
@@ -67,13 +67,13 @@ package final class SlowLog: Sendable {
         }
     }
 
-    /// Remembers the command that `client` began, if `duration` is long; returns whether it is.
+    /// Logs the command that `client` began if `duration` reaches the threshold; returns whether it does.
     func note(_ request: RESPRequest, of client: borrowing ClientState, lasting duration: Duration) -> Bool {
         guard request.count > 0 else { return false }
         return note(of: client, lasting: duration) { .arguments(Self.arguments(of: request)) }
     }
 
-    /// The same for a command on keys as it was received.
+    /// Logs a keyed command, given as the bytes received, if `duration` reaches the threshold.
     func note(spelled bytes: Span<UInt8>, of client: borrowing ClientState, lasting duration: Duration) {
         let limits = client.configuration.limits
         _ = note(of: client, lasting: duration) {
@@ -110,7 +110,7 @@ package final class SlowLog: Sendable {
     private static func arguments(spelled bytes: Span<UInt8>, limits: RESPLimits) -> [[UInt8]] {
         var parser = RESPParser(limits: limits)
         parser.receive(bytes)
-        // It was parsed before.
+        // Parsing cannot fail, because these bytes were parsed before.
         return (try? parser.nextRequest()) == true ? arguments(of: parser.request) : []
     }
 

@@ -9,12 +9,12 @@ import GridTLS
 import GridTraces
 import GridVersioning
 
-/// Takes down what clients do to a sample of the keys, without keys or values, until somebody fetches it; from any thread.
+/// Records client accesses to a sample of the keys, without keys or values, until they are fetched; any thread may use it.
 ///
 /// Each row has the columns of ``GridTraces/TraceDecoder/recordingHeader``.
 package final class TrafficRecorder: TrafficSource {
     private struct Recording {
-        /// Makes the hashes of keys useless to whoever lacks it, and names the recording.
+        /// The salt of the key hashes, which makes them useless without it; it also identifies the recording.
         let salt: [UInt8]
         let partsPerMillion: UInt64
         var fetchedAt: WallTime
@@ -22,7 +22,7 @@ package final class TrafficRecorder: TrafficSource {
         var skippedReadCount = 0
     }
 
-    /// A recording that nobody has fetched for this long ends.
+    /// The idle timeout: a recording ends if its rows are not fetched for this long.
     private static let patience = Duration.seconds(10)
     private static let maximumByteCount = 16 << 20
 
@@ -110,7 +110,7 @@ package final class TrafficRecorder: TrafficSource {
             "\(now.milliseconds),\(access.operation.rawValue),\(key),\(name.count),\(size),\(lifetime),\(slot.index)"
     }
 
-    /// A binary request of memcached has a name, a key, extras and a value; it gets the arguments of the text command.
+    /// Returns the request's arguments; a binary memcached request (name, key, extras, value) gets those of the text command.
     private static func arguments(of request: RESPRequest, isBinary: Bool) -> [CommandReading.Argument] {
         let arguments = request.bytes(from: 0).map { $0[...] }
         guard isBinary, arguments.count == 4 else { return arguments }

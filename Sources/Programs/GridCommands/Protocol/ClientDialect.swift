@@ -1,8 +1,8 @@
 /// The protocol that the clients of a port speak.
 package enum ClientDialect: Hashable, Sendable {
     case redis
-    /// Those of memcached: text or binary, as the first byte of a connection tells.
+    /// The memcached text or binary protocol; the first byte of a connection decides which.
     case memcached
-    /// That of Redis, with the commands of Sentinel.
+    /// The Redis protocol with the commands of Sentinel.
     case sentinel
 }

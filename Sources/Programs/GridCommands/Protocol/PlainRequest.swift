@@ -1,10 +1,10 @@
 private import GridCollections
 private import GridIdentity
 
-/// One of the requests that a cache is asked most, where it lies among the received bytes.
+/// A simple `GET` or `SET` request, parsed in place in the received bytes.
 ///
-/// They are `GET key`, `SET key value`, the same with `EX` or `PX`, and `SETEX`, and are recognised a word at a time. Whatever is
-/// unusual about one, wrong or incomplete is left to ``RESPParser``.
+/// The forms are `GET key`, `SET key value` with an optional `EX` or `PX`, and `SETEX`. They are recognised by comparing machine words.
+/// Any request that is unusual, malformed or incomplete is left to ``RESPParser``.
 struct PlainRequest {
     enum Command: UInt8 {
         case get
@@ -15,7 +15,7 @@ struct PlainRequest {
     var command = Command.get
     var key = 0..<0
     var value = 0..<0
-    /// Zero when the request names none.
+    /// The TTL; zero if the request gives none.
     var lifetimeInMilliseconds: UInt64 = 0
     /// Where the next request begins.
     var end = 0
@@ -31,7 +31,7 @@ struct PlainRequest {
         // No plain request is shorter than a `GET` of one byte.
         guard start >= 0, bytes.count &- start >= 20 else { return false }
         let form: UInt64 = bytes.word(at: start)
-        // The name in capital letters and the end of its line, if it has three.
+        // The command name in upper case, and its CRLF, assuming that the name has three letters.
         let name = (bytes.word(at: start &+ 8) as UInt64) & 0xFF_FFDF_DFDF
         end = start &+ 13
         if form == Self.form(argumentCount: 2, letterCount: 3), name == 0x0A_0D54_4547 {
@@ -49,7 +49,7 @@ struct PlainRequest {
             && readAside { $0.readSetWithSeconds(bytes, at: start) }
     }
 
-    /// Reads a key that is certain to be its own name in key space 0.
+    /// Reads the key; returns `false` unless the key is certain to be stored in database 0 without escaping.
     ///
     /// - Precondition: the bytes have room for an argument at ``end``.
     @inline(__always)
@@ -58,7 +58,7 @@ struct PlainRequest {
             && bytes.word(at: key.lowerBound) != KeySpace.firstByte
     }
 
-    /// Goes on in a copy, so that a request that does not come here can stay in registers.
+    /// Runs `read` on a copy, so that the compiler can keep `self` in registers on the paths that do not call this method.
     @inline(__always)
     private mutating func readAside(_ read: (inout PlainRequest) -> Bool) -> Bool {
         var copy = self
@@ -97,7 +97,7 @@ struct PlainRequest {
         return true
     }
 
-    /// Where the request lies in the bytes from which it was read: only its first byte is an asterisk before the key.
+    /// Returns the range of the request in `bytes`, found by searching back from the key for the leading asterisk.
     @inline(never)
     func range(in bytes: Span<UInt8>) -> Range<Int> {
         var start = key.lowerBound - 1
@@ -110,14 +110,14 @@ struct PlainRequest {
 extension Span<UInt8> {
     private static var lineEnd: UInt16 { 0x0A0D }
 
-    /// The bytes from `position` on, the first one lowest.
+    /// Loads a little-endian integer at `position`.
     @inline(__always)
     fileprivate func word<Word: FixedWidthInteger & BitwiseCopyable>(at position: Int) -> Word {
         assert(position >= 0 && position + MemoryLayout<Word>.size <= count, "byte \(position) of \(count)")
         return unsafe bytes.unsafeLoadUnaligned(fromUncheckedByteOffset: position, as: Word.self).littleEndian
     }
 
-    /// Reads how many arguments the request at `position` has, and moves that behind the number; `nil` unless there are 1 to 99.
+    /// Reads the argument count of the request at `position`, and advances `position` past it; returns `nil` unless it is 1 to 99.
     @inline(__always)
     func readArgumentCount(at position: inout Int) -> Int? {
         guard position >= 0, count &- position >= 8, word(at: position) == UInt8(ascii: "*") else {
@@ -131,13 +131,13 @@ extension Span<UInt8> {
         return word(at: position &- 2) == Self.lineEnd ? number : nil
     }
 
-    /// Finds the argument at `position`, and moves that behind it; returns whether it is complete, and neither empty nor long.
+    /// Reads the argument at `position` and advances past it; returns `false` if it is incomplete, empty or longer than 99,999 bytes.
     @inline(__always)
     func readArgument(at position: inout Int, into range: inout Range<Int>) -> Bool {
         hasRoomForArgument(at: position) && readArgument(withRoomAt: &position, into: &range)
     }
 
-    /// The shortest argument is as long as a dollar, five digits, and one more byte.
+    /// Whether 7 bytes remain: the size of the shortest argument, and also enough to read `$`, five digits and one more byte.
     @inline(__always)
     fileprivate func hasRoomForArgument(at position: Int) -> Bool { count &- position >= 7 }
 

@@ -13,12 +13,12 @@ package struct RESPLimits: Hashable, Sendable {
     /// How many bytes of the arguments of one refused request are read to find its end.
     package var maximumDiscardedByteCount: Int
 
-    /// For clients that have yet to authenticate, who may be anybody: those of Redis.
+    /// The limits for clients that have not authenticated yet, and so are untrusted; they follow those of Redis.
     package static let beforeAuthentication = RESPLimits(
         maximumBulkByteCount: 16 << 10, maximumKeptBulkByteCount: 16 << 10, maximumArgumentCount: 10,
         maximumInlineByteCount: 16 << 10, maximumRequestByteCount: 48 << 10)
 
-    /// Up to how many bytes a request of five arguments is within all limits.
+    /// The length up to which a request of five arguments is certain to be within all limits.
     var plainRequestByteCount: Int {
         maximumArgumentCount < 5
             ? 0 : min(maximumBulkByteCount, min(maximumKeptBulkByteCount, maximumRequestByteCount))

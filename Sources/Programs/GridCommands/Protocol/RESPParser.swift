@@ -13,9 +13,9 @@ package struct RESPParser: Sendable {
     /// What the next unread byte belongs to.
     private enum State {
         case betweenRequests
-        /// So many arguments are still to come, and the first of them has so many bytes if its length was read.
+        /// Within a request: `remaining` arguments are to come, and the next has `byteCount` bytes if its length has been read.
         case inArguments(remaining: Int, byteCount: Int?)
-        /// The same within a request that is refused; of the first argument so many bytes are still to come.
+        /// Within a refused request: `remaining` arguments are to be skipped, and `byteCount` bytes of the next are still to come.
         case discarding(remaining: Int, byteCount: Int?)
         case complete
         case failed(RESPProtocolError)
@@ -23,7 +23,7 @@ package struct RESPParser: Sendable {
 
     private let dialect: ClientDialect
 
-    /// They may change between requests.
+    /// The limits, which may change between requests.
     package internal(set) var limits: RESPLimits
 
     /// The request that ``nextRequest()`` found.
@@ -31,11 +31,11 @@ package struct RESPParser: Sendable {
     /// It is valid until the next call of ``nextRequest()`` or ``receive(_:)``.
     package internal(set) var request = RESPRequest()
 
-    /// Reads the stream instead if that is in the binary protocol of memcached.
+    /// The framer that takes over if the client speaks the memcached binary protocol.
     private(set) var binary = BinaryFramer()
 
     private var state: State = .betweenRequests
-    /// Whether the request that was found is to be found once more.
+    /// Whether ``nextRequest()`` will return the current request again.
     private(set) var holdsRequest = false
     /// The first unread byte of the buffer.
     var position = 0
@@ -63,7 +63,7 @@ package struct RESPParser: Sendable {
 
     /// About how many bytes of the request that is being received are still to come.
     ///
-    /// A few further arguments are taken for options, and many for as long as the earlier ones are on average.
+    /// Up to four further arguments are assumed to be short options; more are assumed to be as long as the earlier ones on average.
     var missingByteCount: Int {
         guard case .inArguments(let remaining, let byteCount) = state else { return 0 }
         let end = position + (byteCount ?? 0) + 2
@@ -74,7 +74,7 @@ package struct RESPParser: Sendable {
     /// Adds bytes in the order in which they were received.
     package mutating func receive(_ bytes: Span<UInt8>) {
         if !holdsRequest { releaseRequest() }
-        // Also behind a held request, or the buffer of a client whose pipeline is always full would never shrink.
+        // Compact even while a request is held, or the buffer of a client whose pipeline is always full would never shrink.
         discardReleased()
         request.buffer.append(copying: bytes)
     }
@@ -89,7 +89,7 @@ package struct RESPParser: Sendable {
         request.buffer = [UInt8](copying: buffer.span)
     }
 
-    /// Has ``nextRequest()`` find the same request once more, which stays valid until then.
+    /// Makes ``nextRequest()`` return the current request again; the request stays valid until then.
     mutating func holdRequest() { holdsRequest = true }
 
     /// Moves on to the next request; returns whether one has arrived completely.
@@ -120,12 +120,12 @@ package struct RESPParser: Sendable {
         return true
     }
 
-    /// Reads the request at `end` a word at a time, and moves that behind it; its ranges follow the `first` ones of ``request``.
+    /// Parses the request at `end` and advances `end` past it; returns the indices of its ranges in ``request``, starting at `first`.
     ///
-    /// It is `nil` unless the request is complete and far from every limit. ``skip(to:)`` has to follow the last call.
+    /// Returns `nil` unless the request is complete and well within all limits. Call ``skip(to:)`` after the last call.
     @inline(__always)
     mutating func readAhead(at end: inout Int, after first: Int) -> Range<Int>? {
-        // The buffer is not changed meanwhile.
+        // Safe because the closure does not change the buffer.
         unsafe request.buffer.withUnsafeBufferPointer { buffer in
             let (bytes, start) = (unsafe buffer.span, end)
             guard let count = bytes.readArgumentCount(at: &end), count <= limits.maximumArgumentCount
@@ -155,7 +155,7 @@ package struct RESPParser: Sendable {
     /// Whether everything that was received has been read, to the end of a request.
     var isDrained: Bool { position == request.buffer.count && isBetweenRequests }
 
-    /// Where the request that was found is spelt so that it can be parsed again; a line of text is decoded in place, and so is not.
+    /// The current request as bytes that can be parsed again; an inline request is re-encoded, because it was decoded in place.
     var spelling: (buffer: [UInt8], range: Range<Int>) {
         guard request.buffer[request.start] != UInt8(ascii: "*") else {
             return (request.buffer, request.start..<position)
@@ -166,7 +166,7 @@ package struct RESPParser: Sendable {
         return (writer.bytes, 0..<writer.byteCount)
     }
 
-    /// Passes over whole requests that somebody else has read, up to this byte.
+    /// Skips the whole requests up to offset `end`, which the caller has already handled.
     mutating func skip(to end: Int) {
         (position, state) = (end, .complete)
         request.select(0..<0, from: end)
@@ -311,7 +311,7 @@ package struct RESPParser: Sendable {
         return .number(isNegative ? -magnitude : magnitude, end: index + 2)
     }
 
-    /// Gives up the arguments of the request, and goes on with the one of this length as if it were the first.
+    /// Drops the arguments read so far, and begins to discard the rest of the request, starting with an argument of `byteCount` bytes.
     private mutating func refuse(_ refusal: RESPRefusal, remaining: Int, byteCount: Int) {
         request.refusal = refusal
         request.removeArguments()
@@ -376,7 +376,7 @@ package struct RESPParser: Sendable {
         return true
     }
 
-    /// Whether the line at the read position asks memcached for items: of those there may be many.
+    /// Whether the line at the read position is a memcached `get` or `gets`, which may exceed the inline limit to name many keys.
     private func mayBeLong(lineEndingAt end: Int) -> Bool {
         let line = request.buffer[position..<end]
         return dialect == .memcached && end - position <= limits.maximumKeptBulkByteCount
@@ -409,9 +409,9 @@ package struct RESPParser: Sendable {
         request.refusal = nil
     }
 
-    /// Gives up the bytes before the current request, when that is cheap for what it frees.
+    /// Removes the bytes before the current request from the buffer, if they are at least half of it.
     ///
-    /// Every byte is moved at most once on average, because at least half of the buffer goes.
+    /// That threshold ensures that each byte is moved at most once on average.
     private mutating func discardReleased() {
         let released = request.start
         guard released > 0 else { return }
@@ -428,7 +428,7 @@ package struct RESPParser: Sendable {
     }
 }
 
-/// What stands where a line with a number is expected.
+/// The result of parsing a line that should hold a number.
 private enum NumberLine {
     case number(Int, end: Int)
     case incomplete

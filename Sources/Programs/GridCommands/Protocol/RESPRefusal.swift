@@ -4,6 +4,6 @@ package enum RESPRefusal: Hashable, Sendable {
     case bulkTooLong(byteCount: Int, maximum: Int)
     /// The arguments together are more than one client may have in memory.
     case requestTooLong(maximum: Int)
-    /// The data of an item of memcached is one of these; `line` are the words before it.
+    /// The data of a memcached item exceeds one of the above limits; `line` holds the words of its command line.
     case itemTooLong(line: [[UInt8]])
 }

@@ -1,6 +1,6 @@
 private import GridCollections
 
-/// One request of a client: arguments that lie in the receive buffer until somebody copies them.
+/// One request of a client, whose arguments stay in the receive buffer until a caller copies them.
 ///
 /// The first argument is the name of the command.
 package struct RESPRequest: Sendable {
@@ -16,7 +16,7 @@ package struct RESPRequest: Sendable {
             self.byteCount = UInt32(byteCount)
         }
 
-        /// Of a request that is read a word at a time: it has at most 99 arguments, with lengths of at most five digits.
+        /// Skips the overflow checks, for a request that was read ahead: it has at most 99 arguments, with lengths of at most five digits.
         init(shortOffset offset: Int, byteCount: Int) {
             self.offset = UInt32(truncatingIfNeeded: offset)
             self.byteCount = UInt32(truncatingIfNeeded: byteCount)
@@ -27,7 +27,7 @@ package struct RESPRequest: Sendable {
     var buffer: [UInt8] = []
     /// Where the request begins in ``buffer``.
     var start = 0
-    /// From ``firstRange`` on those of its arguments; others belong to requests that the parser has read ahead, or are room.
+    /// The argument ranges, starting at ``firstRange``; other elements belong to requests that were read ahead, or are spare.
     var ranges: [ArgumentRange] = []
     private var firstRange = 0
     /// How many arguments the request has, its name included.
@@ -41,7 +41,7 @@ package struct RESPRequest: Sendable {
         self.refusal = refusal
     }
 
-    /// Makes a request that no client has sent.
+    /// Creates a request from its arguments, without parsing.
     init(arguments: [[UInt8]]) {
         for argument in arguments {
             append(argument: buffer.count..<buffer.count + argument.count)
@@ -67,7 +67,7 @@ package struct RESPRequest: Sendable {
         if ranges.count > 2_048 { ranges = [] }
     }
 
-    /// Becomes the request that begins at `start` and has these of the ranges.
+    /// Switches to the request that begins at `start` and whose arguments are the elements `own` of ``ranges``.
     @inline(__always)
     mutating func select(_ own: Range<Int>, from start: Int) {
         (self.start, firstRange, count) = (start, own.lowerBound, own.count)
@@ -76,7 +76,7 @@ package struct RESPRequest: Sendable {
     /// How many bytes the request has up to the end of its last argument.
     var byteCount: Int { count == 0 ? 0 : range(at: count - 1).upperBound - start }
 
-    /// The same request with bytes of its own, which stay when the receive buffer goes on.
+    /// A copy that owns its bytes, and so stays valid when the receive buffer is reused.
     var copy: RESPRequest {
         RESPRequest(
             buffer: Array(buffer[start..<start + byteCount]),
@@ -99,7 +99,7 @@ package struct RESPRequest: Sendable {
         precondition(UInt(bitPattern: index) < UInt(bitPattern: count), "the request has no such argument")
         let range = ranges[firstRange &+ index]
         let lowerBound = start &+ Int(range.offset)
-        // A count is not negative.
+        // Safe because the byte count is unsigned, so the bounds are in order.
         return unsafe Range(uncheckedBounds: (lowerBound, lowerBound &+ Int(range.byteCount)))
     }
 
@@ -124,7 +124,7 @@ package struct RESPRequest: Sendable {
     package func isKeyword(_ keyword: StaticString, at index: Int) -> Bool {
         let argument = span(at: index)
         guard argument.count == keyword.utf8CodeUnitCount else { return false }
-        // A static string's bytes live as long as the program.
+        // Safe because the bytes of a static string live as long as the program.
         let expected = unsafe UnsafeBufferPointer(start: keyword.utf8Start, count: keyword.utf8CodeUnitCount)
         for offset in argument.indices
         where unsafe argument[offset].lowercasedASCII != expected[offset].lowercasedASCII {

@@ -7,10 +7,10 @@ package enum RESPVersion: UInt8, Hashable, Sendable {
     case three = 3
 }
 
-/// An error that a client got, as it is counted.
+/// An error reply, recorded for the statistics.
 struct WrittenError: Sendable {
     let kind: String
-    /// Whose it is, if not that of the latest command.
+    /// The command that caused the error; `nil` for the latest command.
     var command: CommandPlace?
 }
 
@@ -26,7 +26,7 @@ package struct RESPWriter: Sendable {
     private var buffer = ByteBuffer()
     /// From where on the bytes are held back.
     private var heldOffset: Int?
-    /// Whether nobody wants what is held back.
+    /// Whether the bytes that are held back will be discarded, because the client has turned replies off.
     private(set) var isMuted = false
     /// The errors that were written and not yet taken.
     private var errors: [WrittenError] = []
@@ -50,7 +50,7 @@ package struct RESPWriter: Sendable {
         return [UInt8](copying: output)
     }
 
-    /// What can be taken, where it lies.
+    /// The bytes that are ready to be sent, borrowed without copying.
     package var output: Span<UInt8> {
         @_lifetime(borrow self) borrowing get { buffer.span.extracting(first: byteCount) }
     }
@@ -83,10 +83,10 @@ package struct RESPWriter: Sendable {
 
     // MARK: Holding back
 
-    /// Keeps what follows from being taken, until it is certain.
+    /// Holds back everything written from now on, until ``release()`` or ``forgetHeld()``.
     mutating func hold() { if !isMuted { heldOffset = buffer.count } }
 
-    /// Lets go of what was held back, if anything was.
+    /// Makes the bytes that were held back part of ``output``.
     mutating func release() { if !isMuted { heldOffset = nil } }
 
     /// Forgets what was held back.
@@ -96,7 +96,7 @@ package struct RESPWriter: Sendable {
         heldOffset = nil
     }
 
-    /// Has everything that follows forgotten, until ``unmute()``.
+    /// Discards everything that is written until ``unmute()``.
     mutating func mute() {
         hold()
         isMuted = true
@@ -109,12 +109,12 @@ package struct RESPWriter: Sendable {
 
     // MARK: Errors
 
-    /// Whether errors were written that nobody has taken.
+    /// Whether there are errors that ``takeErrors()`` has not returned yet.
     var hasErrors: Bool { !errors.isEmpty }
 
     mutating func takeErrors() -> [WrittenError] { exchange(&errors, with: []) }
 
-    /// The errors that were written since the last call are those of this command of a transaction.
+    /// Attributes the errors written since the last call to `request`, a command of a transaction.
     mutating func attributeErrors(to request: RESPRequest) {
         for index in errors.indices.reversed().prefix(while: { errors[$0].command == nil }) {
             errors[index].command = CommandTable.standard.place(of: request)
@@ -126,7 +126,7 @@ package struct RESPWriter: Sendable {
         let beginning = message.prefix(32)
         let word = beginning.prefix { $0 != UInt8(ascii: " ") }
         guard word.count < beginning.count else { return errors.append(WrittenError(kind: "ERR")) }
-        // In a line of `INFO` some characters have a meaning.
+        // Replace the characters that would break a line of `INFO`.
         let safe = word.map { byte in
             (0x21...0x7E).contains(byte) && byte != UInt8(ascii: ":") && byte != UInt8(ascii: "#")
                 ? byte : UInt8(ascii: "_")
@@ -170,7 +170,7 @@ package struct RESPWriter: Sendable {
         if !isShort { writeHeader("$", Int64(content.count)) }
         let (line, lineByteCount) =
             isShort ? Self.shortLine("$", UInt32(truncatingIfNeeded: content.count)) : (0, 0)
-        // There is room for a word, the content and the end of its line.
+        // Safe because the reserved room holds an 8-byte header, the content and the CRLF.
         unsafe buffer.append(upTo: content.count &+ 10) { room in
             unsafe room.storeBytes(of: line.littleEndian, as: UInt64.self)
             unsafe content.withUnsafeBytes { bytes in
@@ -271,7 +271,7 @@ package struct RESPWriter: Sendable {
             return "\(integer)"
         }
         return unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 32) { room in
-            // It writes at most so many bytes, and says how many.
+            // Safe because the function writes at most `room.count` bytes, and returns how many.
             let count = unsafe cgrid_spell_number(number, room.baseAddress, room.count)
             return unsafe String(decoding: room.prefix(Int(count)), as: UTF8.self)
         }
@@ -288,16 +288,16 @@ package struct RESPWriter: Sendable {
         append(line, byteCount: byteCount)
     }
 
-    /// The line of a smaller number fits into a word of eight bytes.
+    /// The header line of a number below this limit fits into an 8-byte word.
     private static var shortLineLimit: Int { 100_000 }
 
-    /// The word is filled from behind, so that the marker comes to lie in the lowest byte.
+    /// Packs a header line into a word, last byte first, so that the marker ends up in the lowest byte.
     @inline(__always)
     private static func shortLine(_ marker: Unicode.Scalar, _ number: UInt32) -> (
         word: UInt64, byteCount: Int
     ) {
         if (100..<1_000).contains(number) {
-            // As long as many values; the products divide by 100 and by 10.
+            // A fast path for three digits, a common value length; the multiplications and shifts divide by 100 and by 10.
             let (hundreds, tens) = (UInt64((number &* 41) >> 12), UInt64((number &* 205) >> 11))
             let digits = hundreds | (tens &- 10 &* hundreds) << 8 | (UInt64(number) &- 10 &* tens) << 16
             return ((0x0A_0D30_3030 | digits) << 8 | UInt64(UInt8(ascii: marker)), 6)
@@ -312,11 +312,11 @@ package struct RESPWriter: Sendable {
         return (line << 8 | UInt64(UInt8(ascii: marker)), byteCount)
     }
 
-    /// Adds the first bytes of a word, the lowest first: one step for a short line.
+    /// Appends the low `byteCount` bytes of `word`, lowest first, with a single store.
     private mutating func append(_ word: UInt64, byteCount: Int) {
         assert(byteCount <= 8, "a word has no \(byteCount) bytes")
         unsafe buffer.append(upTo: 8) { room in
-            // What is left of the word is written over.
+            // Safe because 8 bytes are reserved; later appends overwrite the unused ones.
             unsafe room.storeBytes(of: word.littleEndian, as: UInt64.self)
             return byteCount
         }

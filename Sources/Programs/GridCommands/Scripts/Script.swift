@@ -11,12 +11,12 @@ final class Script: Equatable, Sendable {
     private static let maximumScannedByteCount = 16 << 10
 
     let text: [UInt8]
-    /// What Lua is given: the first line may begin with `#!lua` and say something about the script.
+    /// The text as Lua gets it, with a `#!lua` header line turned into a comment.
     let code: [UInt8]
     private let hasHeader: Bool
     /// The SHA-1 digest of the text in lower-case hexadecimal digits.
     let digest: String
-    /// In milliseconds of the wall clock.
+    /// Until when the script is not sent to its primary, in milliseconds of the wall clock.
     private let avoidsPrimaryUntil = Atomic<UInt64>(0)
     private let proof = Atomic(Proof.untried)
 
@@ -26,7 +26,7 @@ final class Script: Equatable, Sendable {
         code = hasHeader ? Array("--".utf8) + text.dropFirst(2) : text
         digest = unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: 41) { digits in
             unsafe text.withUnsafeBytes { bytes in
-                // It writes 40 digits and a zero.
+                // Safe because the function writes 41 bytes: 40 digits and a terminating zero.
                 unsafe cgrid_lua_digest(bytes.baseAddress, bytes.count, digits.baseAddress)
             }
             return String(decoding: unsafe digits.prefix(40).map { UInt8(bitPattern: $0) }, as: UTF8.self)
@@ -44,7 +44,7 @@ final class Script: Equatable, Sendable {
         return isProven
     }
 
-    /// Has it run at the nodes of its clients for ten seconds: it has needed more than its keys.
+    /// Makes the script run at the entry node for the next ten seconds, because it has needed more than its declared keys.
     func avoidPrimary(from now: WallTime) {
         avoidsPrimaryUntil.store((now + .seconds(10)).milliseconds, ordering: .relaxed)
     }
@@ -81,13 +81,13 @@ final class Script: Equatable, Sendable {
         }
     }
 
-    /// Why the text is no script; `nil` when it is one.
+    /// The compilation error; `nil` if the script compiles.
     var problem: String? {
         var problem = unsafe cgrid_lua_buffer()
         unsafe code.withUnsafeBufferPointer { bytes in
             unsafe cgrid_lua_check(cgrid_lua_text(bytes: bytes.baseAddress, count: bytes.count), &problem)
         }
-        // Taken over from C: it is freed once, after it was copied.
+        // Safe because this function owns the buffer that C filled, and frees it once, after copying it.
         defer { unsafe cgrid_lua_free(&problem) }
         guard unsafe problem.count > 0 else { return nil }
         return String(decoding: unsafe problem.copy, as: UTF8.self)

@@ -3,24 +3,24 @@ private import CGridLua
 extension ScriptCall {
     /// How a script came to its end.
     enum Outcome: Hashable {
-        /// What it did counts, and its reply or error was handed over.
+        /// The script finished: its changes count, and its reply or error was written.
         case replied
         /// A command could not be carried out yet.
         case interrupted
-        /// It was ended by a limit, which these words name, and nothing that it did counts.
+        /// A limit stopped the script, with this error message; none of its changes count.
         case refused([UInt8])
     }
 
     /// A command that a script calls, and the way back for its reply.
     @safe struct Command {
-        // Memory safety: all of it is Lua's, which keeps it during the command.
+        // Memory safety: Lua owns all this memory, and keeps it alive for the duration of the command.
         fileprivate let arguments: UnsafeBufferPointer<cgrid_lua_text>
         fileprivate let weight: UnsafeMutablePointer<Int>
         fileprivate let reply: UnsafeMutablePointer<cgrid_lua_buffer>
         /// The version of the protocol that the script has chosen.
         let version: RESPVersion
 
-        /// Makes `request` the command, in the memory that it has.
+        /// Overwrites `request` with this command, reusing the request's memory.
         func spell(into request: inout RESPRequest) {
             request.buffer.removeAll(keepingCapacity: request.buffer.capacity <= 64 << 10)
             request.removeArguments()
@@ -32,7 +32,7 @@ extension ScriptCall {
             }
         }
 
-        /// Hands the reply over, with the ``Workspace/weight`` of the run so far, which earns it more time.
+        /// Passes the reply to Lua, with the ``Workspace/weight`` of the run so far, which extends the script's time limit.
         func answer(_ bytes: Span<UInt8>, weight: Int) -> Bool {
             unsafe self.weight.pointee = weight
             return unsafe bytes.withUnsafeBytes {
@@ -41,7 +41,7 @@ extension ScriptCall {
         }
     }
 
-    /// What C hands back when a script wants a command.
+    /// The context that the C code passes back to Swift when the script calls a command.
     private struct Caller {
         let carryOut: (Command) -> Bool
     }
@@ -56,7 +56,7 @@ extension ScriptCall {
     ) -> Outcome {
         var reply = unsafe cgrid_lua_buffer()
         defer { unsafe cgrid_lua_free(&reply) }
-        // Everything stays where it is during the call, and is used by this thread alone.
+        // Safe because all pointers stay valid during the call, and only this thread uses them.
         let outcome = withoutActuallyEscaping(carryOut) { carryOut in
             var caller = Caller(carryOut: carryOut)
             return unsafe withUnsafeMutablePointer(to: &caller) { caller in
@@ -105,7 +105,7 @@ extension ScriptCall {
                 return unsafe body(&task)
             }
         }
-        // Room of a fixed size is on the stack.
+        // A constant capacity lets the compiler allocate on the stack.
         return textCount <= 32
             ? unsafe withUnsafeTemporaryAllocation(of: cgrid_lua_text.self, capacity: 32, call)
             : unsafe withUnsafeTemporaryAllocation(of: cgrid_lua_text.self, capacity: textCount, call)

@@ -3,7 +3,7 @@ import GridDeterminism
 import GridIdentity
 import GridWire
 
-/// Where the parts lie in the bytes of one call of a script: all that the primary of its keys has to know of it and of its client.
+/// The parsed layout of an encoded script call, which holds all that the primary needs to know about the call and its client.
 ///
 ///     ┌──────────┬───────────┬──────────┬─────┬──────┬────────┬──────┬───────────┬────────────────────┐
 ///     │ protocol │ read-only │ database │ TTL │ user │ digest │ code │ key count │ keys and arguments │
@@ -16,7 +16,7 @@ struct ScriptCall: Hashable {
     let isReadOnly: Bool
     let keySpace: KeySpace
     let defaultTimeToLive: Duration?
-    /// The rules of the user; empty for one who may do everything.
+    /// The range of the user's ACL rules; empty for an unrestricted user.
     let rules: Range<Int>
     let digest: Range<Int>
     let code: Range<Int>
@@ -72,17 +72,17 @@ struct ScriptCall: Hashable {
         guard keyCount <= textCount else { return nil }
     }
 
-    /// Tells where each key lies in the bytes that this was read from, and then each argument.
+    /// Calls `body` with the range of each key and then each argument; `bytes` must be those that this call was parsed from.
     @inline(__always)
     func forEachText(in bytes: Span<UInt8>, _ body: (_ index: Int, Range<Int>) -> Void) {
         var reader = WireReader(bytes.extracting(droppingFirst: firstText))
-        // They were read before.
+        // Reading cannot fail, because the initializer has validated these bytes.
         for index in 0..<textCount { body(index, (try? reader.skipText(in: bytes.count)) ?? 0..<0) }
     }
 }
 
 extension WireReader {
-    /// Reads counted bytes; returns where they lie among `byteCount` bytes that end with those of the reader.
+    /// Skips a length-prefixed string; returns its range in a buffer of `byteCount` bytes that ends where the reader's bytes end.
     @_lifetime(self: copy self)
     fileprivate mutating func skipText(in byteCount: Int) throws(WireError) -> Range<Int> {
         let count = try readCountedBytes("script text", maximum: remainingByteCount).count

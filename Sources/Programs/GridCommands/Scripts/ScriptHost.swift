@@ -4,16 +4,16 @@ import GridIdentity
 import GridNode
 import GridReplication
 
-/// Runs scripts for the primary of their keys, whichever node their clients are connected to; from any thread.
+/// Runs scripts at the primary of their keys, for clients of any node; any thread may use it.
 final class ScriptHost: Sendable {
     /// What one run needs, and the next uses again.
     private struct Context: Sendable {
-        /// Stands for the client, and has the user with these rules.
+        /// A stand-in for the real client, whose user has the ACL ``rules``.
         var client: ClientState
         let rules: [UInt8]
         var interpreter = ScriptInterpreter()
 
-        // Mutating, or the whole context would be copied to lend it.
+        // The method is mutating because the compiler would otherwise copy the whole context to borrow from it.
         mutating func serves(_ rules: Span<UInt8>, _ timeToLive: Duration?) -> Bool {
             client.configuration.defaultTimeToLive == timeToLive && hasEqualBytes(self.rules.span, rules)
         }
@@ -53,7 +53,7 @@ final class ScriptHost: Sendable {
         }
     }
 
-    /// Keeps a context in one place; only who has taken it locks it.
+    /// A pooled context; only the thread that has taken the seat from the pool locks it.
     private final class Seat: Sendable {
         let context = Locked<Context?>(nil)
     }
@@ -63,14 +63,14 @@ final class ScriptHost: Sendable {
         /// How many contexts were made; the number of each seeds its random numbers.
         var contextCount: Int64 = 0
         var users: [[UInt8]: User] = [:]
-        /// Until when scripts are declined, by their digests: they have kept a shard locked until a limit.
+        /// Until when each script is declined, by digest, because it reached a limit while it kept a shard locked.
         var declined: [[UInt8]: WallTime] = [:]
     }
 
     /// How many users are kept parsed.
     private static let maximumUserCount = 256
 
-    /// They have no replica, so no command can reach the store, whose shard is locked meanwhile.
+    /// Facilities without a replica, so that no command can reach the store while the script's shard is locked.
     private let facilities: ClientFacilities
     private let configuration: SessionConfiguration
     private let state = Locked(State())
@@ -136,7 +136,7 @@ final class ScriptHost: Sendable {
     private func user(with rules: [UInt8]) -> User? {
         guard !rules.isEmpty else { return .everybody }
         if let known = state.withLock({ $0.users[rules] }) { return known }
-        // The node of the client then runs the script, and knows the rule that this version does not.
+        // If a rule is unknown to this release, decline the script; the entry node, which knows the rule, then runs it.
         guard let user = try? User(String(decoding: rules, as: UTF8.self)[...]) else { return nil }
         state.withLock { state in
             if state.users.count >= Self.maximumUserCount { state.users.removeAll() }

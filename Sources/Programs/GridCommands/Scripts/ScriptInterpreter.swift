@@ -15,7 +15,7 @@ struct ScriptInterpreter: Sendable {
     {
         let (facilities, earlierWeight) = (client.facilities, workspace.weight)
         var (monitored, byteCount, nanoseconds) = ([RESPRequest](), 0, client.scriptNanoseconds)
-        // What a script selects holds for itself alone.
+        // A `SELECT` in a script applies only to that script.
         let selected = (client.keySpace, client.followsRedirections)
         swap(&client.reply, &replies)
         client.isScripted = true

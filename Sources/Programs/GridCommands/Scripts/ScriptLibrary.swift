@@ -2,19 +2,19 @@ private import GridCollections
 
 /// The scripts that clients of this node have sent, so that others can name them by their digests.
 ///
-/// When there are too many the one is forgotten that came first; clients then send it again.
+/// When the cache is full, the oldest script is evicted; clients then send it again.
 package final class ScriptLibrary: Sendable {
     private static let maximumCount = 1_000
     private static let maximumByteCount = 16 << 20
 
     private struct State {
         var scripts: [String: Script] = [:]
-        /// The same by their texts, which spares `EVAL` the digest.
+        /// The scripts by their text, so that `EVAL` need not compute the digest.
         var scriptsByText: [ScriptText: Script] = [:]
         /// The digests in the order in which the scripts came.
         var order: [String] = []
         var byteCount = 0
-        /// The one that was found last: most clients send few.
+        /// The script that was found last, cached because most clients use few scripts.
         var latest: Script?
     }
 
@@ -61,12 +61,12 @@ package final class ScriptLibrary: Sendable {
     func removeAll() { state.withLock { $0 = State() } }
 }
 
-/// A text that is hashed in one step, where an array is byte by byte.
+/// A script text that is hashed in one call; an array would be hashed byte by byte.
 private struct ScriptText: Hashable {
     let bytes: [UInt8]
 
     func hash(into hasher: inout Hasher) {
-        // The bytes stay where they are during the call.
+        // Safe because the hasher does not keep the pointer.
         unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
     }
 }

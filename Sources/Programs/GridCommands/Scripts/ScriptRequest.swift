@@ -4,12 +4,12 @@ import GridReplication
 
 /// What a client asks with `EVAL` or one of its variants: `script count [key …] [argument …]`.
 struct ScriptRequest: Sendable {
-    /// A longer call runs where its client is.
+    /// A longer call runs at the entry node.
     private static var maximumForwardedByteCount: Int { 1 << 20 }
 
     let script: Script
     let isReadOnly: Bool
-    /// As the cluster names them.
+    /// The declared keys, under their stored names.
     let keys: [[UInt8]]
     /// See ``ScriptCall``.
     let call: [UInt8]
@@ -44,7 +44,7 @@ struct ScriptRequest: Sendable {
 
     /// With which concern the primary of `keys` is to run the script; `nil` when it has to run at this node.
     func concern(on keys: [[UInt8]], for client: borrowing ClientState) -> WriteConcern? {
-        // Monitors, keyspace notifications and tracking follow the commands at the node of the client.
+        // Monitors, keyspace notifications and tracking observe commands at the entry node, so they require running the script there.
         guard client.facilities.hostsScripts, !script.avoidsPrimary(at: client.now), client.decidesAtOnce,
             client.tracking.mode == nil, client.facilities.replica?.collections.isOpen == true,
             (1..<SlotTransaction.maximumStepCount).contains(keys.count),
@@ -56,7 +56,7 @@ struct ScriptRequest: Sendable {
         return concern == .local || isReadOnly ? .one : concern
     }
 
-    /// The optimistic way, which first asks the primary if it may.
+    /// The script as an optimistic transaction, which first tries to send it to the primary if that is allowed.
     var optimisticTransaction: OptimisticTransaction {
         OptimisticTransaction(of: keys, script: self) { [call, keys] workspace, client throws(CommandError) in
             guard let parts = ScriptCall(call.span) else {

@@ -2,12 +2,14 @@ import GridCollections
 import GridReplication
 import GridWire
 
-/// What the primary tells of a script that it has run: a count of messages, for each a byte that is 1 for a shard channel, the channel and the content, and then the reply.
+/// The encoded result of a script that has run at its primary.
+///
+/// It holds a count of messages; for each message a byte that is 1 for a shard channel, the channel and the content; and then the reply.
 struct ScriptResult {
     private let bytes: [UInt8]
 
     static func bytes(reply: Span<UInt8>, messages: [ChannelMessage]) -> [UInt8] {
-        // A writer would cost the usual short reply twice as much.
+        // For the usual short reply, a `WireWriter` would cost twice as much.
         guard !messages.isEmpty || reply.count > 32 else {
             var bytes = [UInt8](repeating: 0, count: reply.count + 1)
             for index in reply.indices { bytes[index + 1] = reply[index] }
@@ -33,10 +35,10 @@ struct ScriptResult {
         bytes = entry.value
     }
 
-    /// Whether the node of the client has to publish something.
+    /// Whether the entry node has to publish messages for the script.
     var hasMessages: Bool { bytes.first != 0 }
 
-    /// Writes the reply, and returns what is left to do.
+    /// Writes the reply, and returns the messages that the caller must publish.
     func write(to reply: inout RESPWriter) throws(CommandError) -> [ChannelMessage] {
         let bytes = bytes
         var (reader, messages) = (WireReader(bytes.span), [ChannelMessage]())

@@ -6,7 +6,7 @@
 /// A ``Pipeline`` orders a script only against requests for its declared key. Without this proof later commands wait for the
 /// script, because it could otherwise read what one of them writes to another key.
 struct ScriptScanner {
-    /// They lead to `redis` and `KEYS` without naming them.
+    /// The names through which a script can reach `redis` and `KEYS` without naming them.
     private static let detours: Set<String> = ["_G", "loadstring"]
     private static let keylessCommands: Set<String> = ["time", "publish", "spublish"]
     /// What begins the next statement in usual scripts.
@@ -40,7 +40,7 @@ struct ScriptScanner {
 
     var usesOnlyFirstKey: Bool {
         var (aliases, permitted) = (Set<String>(), Set<Int>())
-        // Outside its scope the name is that of a global variable, and only `_VERSION` is a string.
+        // Outside the local's scope its name refers to a global, and `_VERSION` is the only global string, so exclude that name.
         for index in tokens.indices
         where matches(["local", nil, "=", "KEYS", "[", "1", "]"], at: index)
             && Self.statementStarts.contains(self[index + 7]) && self[index + 1] != "_VERSION"

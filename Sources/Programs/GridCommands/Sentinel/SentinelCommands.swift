@@ -99,7 +99,7 @@ enum SentinelCommands {
         for name in view.names { view.writeMaster(named: name, to: &client.reply) }
     }
 
-    /// Clients that prefer replicas then read from their master, which is near them and has their writes.
+    /// Replies with no replicas, so that clients which prefer replicas read from their master, which is near them and has their writes.
     private static func listReplicas(
         _ request: RESPRequest, _ view: SentinelView, _ client: inout ClientState
     )

@@ -1,15 +1,15 @@
 import GridDeterminism
 
-/// Times the command that a session has in progress alone.
+/// Times the command that a session runs alone, outside its pipeline.
 struct CallTimer {
-    /// Since when a command is in progress that was not refused.
+    /// When the command in progress began; `nil` if there is none, or if it was rejected.
     var beganAt: Instant?
-    /// Whether the command, or the last one, had to wait for an answer, and nobody has asked yet how long.
+    /// Whether the current or last command waited for an answer, and that wait has not been accounted for yet.
     var hasWaited = false
     /// Whether a command of the transaction in progress is in the slow log, so that `EXEC` need not be.
     private var hasLoggedPart = false
 
-    /// Counts the call, if there is one, and remembers it if it took long.
+    /// Counts the call in progress, if any, and logs it if it was slow.
     mutating func end(
         _ request: RESPRequest, of client: borrowing ClientState, countingIn tally: CommandTally,
         at now: WallTime
@@ -22,7 +22,7 @@ struct CallTimer {
         }
     }
 
-    /// Remembers a command within a transaction, if it has waited long.
+    /// Logs a command of a transaction if it waited long enough to count as slow.
     mutating func endPart(_ request: RESPRequest, of client: borrowing ClientState, at now: WallTime) {
         guard now > client.now || client.facilities.slowLog.takesEverything else { return }
         if log(request, of: client, lasting: now.elapsed(since: client.now)), beganAt != nil {
@@ -30,7 +30,7 @@ struct CallTimer {
         }
     }
 
-    /// Returns whether the command is in the slow log now.
+    /// Passes the duration to the latency log and the slow log; returns whether the slow log recorded the command.
     private func log(_ request: RESPRequest, of client: borrowing ClientState, lasting duration: Duration)
         -> Bool
     {

@@ -2,9 +2,9 @@ package import GridNode
 import GridVersioning
 private import Synchronization
 
-/// What the clients of one node have in common.
+/// The state that all client connections of one node share.
 package final class ClientFacilities: Sendable {
-    /// The scripts that they have sent.
+    /// The cache of the scripts that clients have sent.
     package let scripts = ScriptLibrary()
     /// The commands that took long.
     package let slowLog: SlowLog
@@ -17,15 +17,15 @@ package final class ClientFacilities: Sendable {
     let clock: MicrosecondClock
     let pause: ClientPause
     let supervision = Supervision()
-    /// Who they may be; without it, everybody may do everything.
+    /// The ACL users; if `nil`, every client may do everything.
     let users: UserDirectory?
-    /// The node, which knows what it can change together; without it, that is what is in one slot.
+    /// The node's shared state, which decides which keys can be changed atomically; if `nil`, only keys of one slot can.
     let replica: Replica?
-    /// That of the node, which scripts need although they run without it.
+    /// The node's collection gate, kept separately because scripts at the primary need it but run without a ``replica``.
     let collections: CollectionGate?
     /// How many subscribers in the cluster would get a message to a channel.
     let receiverCount: @Sendable (Topic) -> Int
-    /// Keeps the random numbers of its clients apart from those of other nodes.
+    /// Makes the random numbers of this node's clients differ from those at other nodes.
     let nodeSeed: UInt64
     private let hasScriptHost = Atomic(false)
 
@@ -48,7 +48,7 @@ package final class ClientFacilities: Sendable {
         routing = ClientRouting(supervision)
     }
 
-    /// From now on this node runs scripts on the keys whose primary it is, and sends those of its clients to their primaries.
+    /// Enables running scripts at their primary: this node runs those for its own keys, and forwards those of its clients.
     package func hostScripts(_ configuration: SessionConfiguration) {
         let host = ScriptHost(sharing: self, configuration)
         replica?.clients.scriptRunner = ScriptRunner { host.run($0, $1, reading: $2) }
@@ -57,7 +57,7 @@ package final class ClientFacilities: Sendable {
 
     var hostsScripts: Bool { hasScriptHost.load(ordering: .relaxed) }
 
-    /// Whether anybody monitors or records the commands.
+    /// Whether a `MONITOR` client or a traffic recording observes the commands.
     var isOverheard: Bool { !supervision.isIdle && (monitor.isWatched || recorder.isRecording) }
 
     func tell(_ request: RESPRequest, of client: ClientState, isScripted: Bool = false) {

@@ -1,11 +1,11 @@
 private import GridCollections
 import GridDeterminism
 
-/// Until when the clients of a node have to wait, if an operator wants that; from any thread.
+/// The `CLIENT PAUSE` state of a node, which any thread may use.
 final class ClientPause: Sendable {
     private struct Order {
         var end: WallTime
-        /// Whether only those wait who want to change something.
+        /// Whether only write commands are paused.
         var isForWrites: Bool
     }
 
@@ -14,10 +14,10 @@ final class ClientPause: Sendable {
 
     init(_ supervision: Supervision) { self.supervision = supervision }
 
-    /// Whether anybody may have to wait.
+    /// Whether a pause may be in effect.
     var mayHold: Bool { supervision[.pause] }
 
-    /// Has clients wait; of two pauses at a time the later end holds, and for all clients if one of them is.
+    /// Pauses clients; overlapping pauses last until the later end, and apply to all commands if either pause does.
     func begin(until end: WallTime, isForWrites: Bool, at now: WallTime) {
         order.withLock { order in
             let former = order.flatMap { $0.end > now ? $0 : nil }
@@ -34,7 +34,7 @@ final class ClientPause: Sendable {
         }
     }
 
-    /// Until when a command has to wait; `nil` when it has not.
+    /// Returns when the pause ends for a command, or `nil` if the command need not wait.
     func end(forWrite isWrite: Bool, at now: WallTime) -> WallTime? {
         order.withLock { order in
             guard let current = order else { return nil }
@@ -49,7 +49,7 @@ final class ClientPause: Sendable {
 }
 
 extension ClientState {
-    /// Until when a request has to wait; `nil` when it has not.
+    /// Returns when the pause ends for `request`, or `nil` if the request need not wait.
     ///
     /// Requests about the connection never wait, so an operator can end the pause.
     func pauseEnd(of request: RESPRequest, in table: CommandTable, at now: WallTime) -> WallTime? {
@@ -66,7 +66,7 @@ extension ClientState {
 }
 
 extension CommandSpecification {
-    /// Whether the command may change entries, or tell others something.
+    /// Whether the command may change entries or publish a message.
     fileprivate var mayWrite: Bool {
         flags.contains(.writes) || publishes || keys.isOfScript && !flags.contains(.readsOnly)
     }

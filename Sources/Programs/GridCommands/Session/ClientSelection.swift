@@ -1,8 +1,8 @@
 import GridDeterminism
 
-/// Which connections a client asks about.
+/// The filter by which `CLIENT LIST` and `CLIENT KILL` select connections.
 package struct ClientSelection: Hashable, Sendable {
-    /// What Redis tells apart; here there are no others.
+    /// The client types of Redis; `none` stands for masters and replicas, which match no connection here.
     enum Kind: Hashable, Sendable {
         case normal
         case listening
@@ -14,11 +14,11 @@ package struct ClientSelection: Hashable, Sendable {
     var remoteAddress: String?
     var localAddress: String?
     var user: String?
-    /// When a connection was opened at the latest.
+    /// Selects only connections that were opened at or before this time (`MAXAGE`).
     var openedBy = WallTime.maximum
-    /// The connection that is left out: that of the client who asks.
+    /// The ID of the calling connection, if that is to be skipped (`SKIPME`).
     var excludedID: Int64?
-    /// Whether it is an error when there is none.
+    /// Whether this is the form `CLIENT KILL address`, which fails if no connection matches.
     package var isOne = false
 
     func includes(_ client: ClientState) -> Bool {

@@ -1,6 +1,5 @@
 extension ClientState {
-    /// Finds what the client asks for; a transaction with a command that does not exist, or that the client may not use, cannot be
-    /// carried out.
+    /// Returns the handler for `request`; if the command is rejected after `MULTI`, also marks the transaction so that `EXEC` fails.
     mutating func handler(of request: RESPRequest, in table: CommandTable) throws(CommandError)
         -> CommandHandler
     {
@@ -9,7 +8,7 @@ extension ClientState {
             if configuration.dialect == .memcached {
                 return try memcachedHandler(of: request, for: &self)
             }
-            // The Sentinel port tells only addresses, so every user may use all of it.
+            // The Sentinel port reveals only addresses, so every authenticated user may run all its commands.
             guard isRestricted, configuration.dialect != .sentinel || user == nil else {
                 return try table.handler(of: request, noting: &latestCommand)
             }

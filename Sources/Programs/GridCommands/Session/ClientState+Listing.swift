@@ -1,13 +1,13 @@
 import GridReplication
 
-/// Replies to what was found among all keys.
+/// Replies to commands that list keys, such as `SCAN`.
 extension ClientState {
-    /// Limits a list or a count to this node's slots where clients of Redis Cluster ask every master and add up.
+    /// Limits a listing or count to this node's slots in cluster mode, where clients ask every master and combine the results.
     func scoped(_ clusterQuery: ClusterQuery) -> ClusterQuery {
         configuration.isCluster ? .share(clusterQuery) : clusterQuery
     }
 
-    /// Writes where the list goes on, and the keys of this part of it, each once.
+    /// Writes a `SCAN` reply: the next cursor, and the keys of this page without duplicates.
     mutating func writePage(_ findings: ClusterQueryResults, matching pattern: KeyPattern) {
         reply.beginArray(count: 2)
         reply.writeBulk("\(findings.next?.rawValue ?? 0)")

@@ -2,7 +2,7 @@ import GridReplication
 
 /// Replies to requests that have been answered.
 extension ClientState {
-    /// Writes why a command is not carried out.
+    /// Writes an error reply in the client's protocol.
     mutating func write(_ error: CommandError) {
         switch configuration.dialect {
         case .redis, .sentinel: reply.writeError(error.message)
@@ -17,7 +17,7 @@ extension ClientState {
         writeToMemcachedClient(answer)
     }
 
-    /// Writes that something was done that has no other result.
+    /// Writes a plain success reply, such as `OK`, in the client's protocol.
     mutating func writeOkay() {
         switch configuration.dialect {
         case .redis, .sentinel: reply.writeOkay()

@@ -3,35 +3,34 @@ import GridIdentity
 import GridNode
 import GridReplication
 
-/// What one client connection has told about itself, and where its replies go.
+/// The state of one client connection, including the buffer for its replies.
 struct ClientState: Sendable {
-    /// After so many commands a client is closed that has not authenticated: their errors, unread, would fill the memory.
+    /// An unauthenticated client is disconnected after this many commands, because its unread error replies would fill memory.
     static var maximumAnonymousCommandCount: Int { 64 }
     private static var frugalOutputByteCount: Int { 16 << 10 }
 
-    /// Which connection this is.
     let connection: ClientConnection
     let configuration: SessionConfiguration
-    /// That of the configuration, or less while the session is frugal.
+    /// The configured high-water mark of the output, or a lower one while the node is short of buffers.
     private(set) var outputHighWaterByteCount: Int
     let facilities: ClientFacilities
     /// Who the client is; `nil` until it has authenticated, if it has to.
     private(set) var user: User?
     /// Whether the client may not do everything.
     private(set) var isRestricted = false
-    /// How many commands it has sent while nobody knew who it is.
+    /// How many commands the client has sent while unauthenticated.
     var anonymousCommandCount = 0
     /// Until when the next request waits, because the client's host has been guessing passwords.
     var attemptDueAt: WallTime?
-    /// Whether it has asked who owns which keys.
+    /// Whether the client has asked for the slot map, as a Redis Cluster client does.
     var isClusterClient = false
     var drainRedirection = DrainRedirection()
-    /// Whether it is to be told when it asks the wrong node.
+    /// Whether the client may get `MOVED` when it reads a key that this node does not own.
     var followsRedirections = false
-    /// The fingerprint of the placement by which it was told last.
+    /// The fingerprint of the placement under which the client last got `MOVED`.
     var placementOfRedirection: UInt64?
     var keySpace = KeySpace.zero
-    /// That of the configuration, unless the client has chosen another.
+    /// The configured write concern, unless the client has chosen another with `CONCERN.SET`.
     var writeConcern: WriteConcern {
         didSet {
             if setupCommandCount != nil || writeConcern.rawValue < weakestConcern.rawValue {
@@ -40,29 +39,29 @@ struct ClientState: Sendable {
             if writeConcern.demandsOwners { writes.includesDirectWrites = true }
         }
     }
-    /// What holds for all writes of the connection.
+    /// The weakest concern that a write of this connection may have had.
     private(set) var weakestConcern: WriteConcern
     var writes: WriteTrail
     /// Which of the connection's commands is in progress, unless it is one that has bypassed the command table.
     var commandNumber: UInt64 = 0
-    /// How many commands the client has sent, while all of them were about the connection and so have written nothing.
+    /// How many commands the client has sent, as long as all were connection commands, which write nothing; `nil` afterwards.
     var setupCommandCount: UInt64? = 0
     /// The name that the client gave the connection; empty when it gave none.
     var name: [UInt8] = []
     var libraryName: [UInt8] = []
     var libraryVersion: [UInt8] = []
     var latestCommand = CommandPlace()
-    /// Whether the client wants no reply to the command in progress, which only those of memcached can say.
+    /// Whether the command in progress is a memcached command with `noreply`.
     var isSilent = false
     /// The header of the command in progress, if the client speaks the binary protocol of memcached.
     var binaryFrame: BinaryFrame?
-    /// How many of the next commands have no reply.
+    /// How many of the next commands get no reply because of `CLIENT REPLY`; `.max` for all.
     var mutedCommandCount = 0
     /// When the command in progress began.
     var now: WallTime
-    /// How much processor time scripts have taken for the command in progress, however often it began again.
+    /// The CPU time that scripts have used for the command in progress, summed over all retries.
     var scriptNanoseconds = 0
-    /// What `TIME` tells during a ``OptimisticTransaction``.
+    /// The fixed time that `TIME` returns during an ``OptimisticTransaction``.
     var transactionMicroseconds: UInt64?
     /// The keyspace events of the latest ``OptimisticTransaction``, if the command in progress has one.
     var transactionEvents: [KeyEvent]?
@@ -71,7 +70,7 @@ struct ClientState: Sendable {
     var transaction = Transaction()
     var subscriptions = Subscriptions()
     var tracking = Tracking()
-    /// For what a client leaves to chance.
+    /// The generator for random choices, such as those of `SPOP` and `RANDOMKEY`.
     var random: SeededRandom
     /// The replies, in the version of the protocol that the client chose.
     var reply = RESPWriter()
@@ -92,7 +91,7 @@ struct ClientState: Sendable {
         become(facilities.users == nil ? .everybody : facilities.users?.anonymousUser)
     }
 
-    /// From now on the client may do what `user` may.
+    /// Sets the client's user, and with it the client's permissions.
     mutating func become(_ user: User?) {
         self.user = user
         if user != nil { anonymousCommandCount = 0 }
@@ -104,7 +103,7 @@ struct ClientState: Sendable {
         outputHighWaterByteCount = isFrugal ? min(usual, Self.frugalOutputByteCount) : usual
     }
 
-    /// Forgets what concerned the previous command.
+    /// Resets the per-command state for a new command.
     @inline(__always)
     mutating func beginCommand(number: UInt64, in frame: BinaryFrame?, at start: WallTime) {
         if isRestricted, user == nil { anonymousCommandCount += 1 }
@@ -130,7 +129,7 @@ struct ClientState: Sendable {
         }
     }
 
-    /// The same for the result of its survey.
+    /// Hands a command the result of its cluster query; returns what the command needs next, or `nil` after writing its error.
     mutating func goOn(
         _ continuation: ClusterQueryContinuation, after result: Result<ClusterQueryResults, OperationFailure>
     ) -> CommandOutcome? {
@@ -145,7 +144,7 @@ struct ClientState: Sendable {
         }
     }
 
-    /// Forgets everything that the client said; returns what it listened to.
+    /// Resets the connection state for `RESET`; returns the subscriptions that this ends.
     mutating func reset() -> [SubscriptionChange] {
         name = []
         transaction = Transaction()
@@ -159,24 +158,24 @@ struct ClientState: Sendable {
         return subscriptions.removeAll()
     }
 
-    /// Whether messages could be taken for replies, so that the client may only change what it listens to.
+    /// Whether the client is in RESP2 subscriber mode, which allows few commands because messages look like replies.
     var isListeningOnly: Bool { !subscriptions.isEmpty && reply.version == .two }
 
     /// Whether the client has asked for nothing that changes what a command does or answers.
     @inline(__always)
     var actsPlainly: Bool { !isRestricted && keySpace == .zero && actsDirectly }
 
-    /// Whether a single request to the cache needs nobody's attention, so that the session may decide it.
+    /// Whether no transaction, ``Supervision`` reason or `NOLOOP` tracking keeps the session from executing a request directly.
     @inline(__always)
     var decidesAtOnce: Bool {
         !transaction.isExecuting && facilities.supervision.isIdle && !tracking.excludesOwnChanges
     }
 
-    /// Whether any owner may answer its reads.
+    /// Whether the read level is `one`, so that any single owner may answer a read.
     @inline(__always)
     var readsOneCopy: Bool { if case .one = configuration.readLevel { true } else { false } }
 
-    /// Whether a command that it may use does nothing but read or change its keys, and reply.
+    /// Whether a permitted Redis command just runs and replies: no tracking, `MULTI`, subscription or muted reply is in effect.
     @inline(__always)
     var actsDirectly: Bool {
         tracking.mode == nil && !transaction.isQueueing
@@ -213,7 +212,7 @@ struct ClientState: Sendable {
         .update(update, concern: writeConcern)
     }
 
-    /// Whether one owner can carry out a ``SlotTransaction`` with these keys.
+    /// Whether a single primary can execute a ``SlotTransaction`` on these keys.
     func canDecideTogether(_ keys: [[UInt8]]) -> Bool {
         guard keys.count <= SlotTransaction.maximumStepCount else { return false }
         return canDecideTogether(slots: Array(Set(keys.map { KeySlot(of: $0.span) })))
@@ -226,7 +225,7 @@ struct ClientState: Sendable {
         return replica.decidesTogether(slots, under: replica.ownership)
     }
 
-    /// Has an owner decide `transaction`, with the connection's concern.
+    /// Returns a request that executes `transaction` with the connection's concern.
     func decide(_ transaction: SlotTransaction) -> CacheRequest {
         .transaction(transaction, concern: writeConcern)
     }

@@ -1,13 +1,13 @@
-/// The keyspace events of a command whose requests to the cache do not tell what it has done.
+/// The keyspace events of a command for which they cannot be derived from its cache requests.
 package enum CommandEvents: Sendable {
-    /// Its changes have events of other names.
+    /// The command reports its changes under its own event names, as `RENAME` does.
     case named(KeyEventNames)
-    /// Its requests commit the result of a ``OptimisticTransaction``, in which these have happened.
+    /// The command commits an ``OptimisticTransaction``, which recorded these events.
     case recorded([KeyEvent])
 }
 
 extension ClientState {
-    /// Those of the command in progress, which may be one of a transaction.
+    /// The special event names of the command in progress, which may be part of a transaction.
     var eventNames: KeyEventNames? {
         let table = CommandTable.standard
         guard configuration.dialect == .redis else { return nil }
@@ -18,7 +18,7 @@ extension ClientState {
 }
 
 extension CommandSession {
-    /// Those of the command in progress.
+    /// The special keyspace events of the command in progress, if it has any.
     package var events: CommandEvents? {
         client.transactionEvents.map { .recorded($0) } ?? client.eventNames.map { .named($0) }
     }

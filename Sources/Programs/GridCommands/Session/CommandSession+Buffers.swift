@@ -8,10 +8,10 @@ extension CommandSession {
         }
     }
 
-    /// About how many bytes of the request that has begun are still to come.
+    /// About how many bytes of the partly received request are still to come.
     package var missingByteCount: Int { parser.missingByteCount }
 
-    /// Whether its pipeline has one request, and the client has sent nothing behind it.
+    /// Whether the pipeline holds exactly one request, and the client has sent nothing after it.
     package var hasOneRequest: Bool { pipeline.stepCount == 1 && parser.isDrained }
 
     /// Whether the session keeps few requests under way and gathers few replies, because the node is short of buffers.

@@ -1,23 +1,23 @@
 package import GridDeterminism
 
-/// What is remembered of commands that have ended.
+/// Statistics and slow log entries for finished commands.
 extension CommandSession {
-    /// Counts the call that was in progress, and the errors that were written, unless it goes on.
+    /// Counts the finished call and the errors that it wrote; does nothing while the command is still in progress.
     mutating func endCall(at now: WallTime) {
         guard !isWithinCommand else { return }
         call.end(parser.request, of: client, countingIn: tally, at: now)
         tally.countErrors(of: &client, isRejected: false)
     }
 
-    /// Remembers a command of a transaction that has ended, if it took long.
+    /// Logs a finished command of a transaction if it was slow.
     mutating func noteWait(until now: WallTime) {
-        // The end of a call does that for the call, and the pipeline for its own commands.
+        // `endCall` logs a finished top-level call, and the pipeline logs its own commands.
         guard call.beganAt == nil || isWithinCommand else { return }
         if pipeline.isEmpty { call.endPart(parser.request, of: client, at: now) }
         call.hasWaited = false
     }
 
-    /// For how long the client has asked nothing; zero while it waits for a reply or listens to channels.
+    /// Returns how long the client has been idle; zero while it waits for a reply or has subscriptions.
     package func idleTime(at now: WallTime) -> Duration {
         isWithinCommand || isPostponed || !pipeline.isEmpty || !client.subscriptions.isEmpty
             ? .zero : now.elapsed(since: client.now)
@@ -33,10 +33,10 @@ extension CommandTally {
 }
 
 extension ClientState {
-    /// From so many bytes on, a request may take long.
+    /// The size from which a request may be slow, and is therefore always timed.
     static var largeByteCount: Int { 16 << 10 }
 
-    /// Remembers a command that began at ``now``, as it was received, if `duration` is long.
+    /// Logs the command that began at ``now`` if it was slow; `bytes` are its request as received.
     @inline(never)
     func noteDuration(_ duration: Duration, ofReceived bytes: Span<UInt8>) {
         facilities.slowLog.note(spelled: bytes, of: self, lasting: duration)

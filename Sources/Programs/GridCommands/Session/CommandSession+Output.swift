@@ -3,7 +3,7 @@ extension CommandSession {
     /// How many bytes of replies wait to be taken.
     package var outputByteCount: Int { client.reply.byteCount }
 
-    /// Whether they had better wait for further ones that are about to follow.
+    /// Whether the caller should delay sending the replies, because more are about to follow.
     package var gathersOutput: Bool {
         // Mutating for the same reason as ``output``.
         mutating get { pipeline.gathers(byteCount: client.reply.byteCount) }
@@ -12,13 +12,13 @@ extension CommandSession {
     /// Takes the replies written so far.
     package mutating func takeOutput() -> [UInt8] { client.reply.take() }
 
-    /// The replies written so far, where they lie.
+    /// The replies written so far, borrowed without copying.
     package var output: Span<UInt8> {
-        // Mutating, or the whole session would be copied to lend it.
+        // The getter is mutating because the compiler would otherwise copy the whole session to borrow from it.
         @_lifetime(&self) mutating get { client.reply.output }
     }
 
-    /// Forgets ``output``; its memory is used again.
+    /// Discards ``output`` and keeps the buffer for reuse.
     package mutating func forgetOutput() {
         pipeline.noteOutputSent()
         client.reply.forgetOutput()

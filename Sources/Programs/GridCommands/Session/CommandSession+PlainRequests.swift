@@ -3,10 +3,10 @@ package import GridNode
 import GridReplication
 import GridStore
 
-/// Plain reads and writes, taken where they lie among the received bytes.
+/// The fast path for a ``PlainRequest``, which is executed in place in the received bytes.
 ///
-/// They are most of what a cache is asked, so they bypass the parser and the command table. Those that a client sends without
-/// waiting for the answers are found ahead, and their look-ups wait for memory together.
+/// These requests are most of a cache's traffic, so they bypass the parser and the command table. Pipelined ones are read ahead in
+/// groups, and their look-ups are prefetched together so that the CPU cache misses overlap.
 extension CommandSession {
     /// How long a plain request may be; zero for a client whose requests are never plain.
     @inline(__always)
@@ -14,7 +14,7 @@ extension CommandSession {
 
     /// Answers the plain requests with which `bytes` begin, and keeps the rest as ``receive(_:)`` does.
     ///
-    /// Afterwards ``wokenOutboxes`` are to be woken.
+    /// Afterwards the caller must wake ``wokenOutboxes``.
     ///
     /// - Returns: whether all are answered; otherwise go on with ``next(at:using:)``.
     package mutating func receive(_ bytes: Span<UInt8>, at now: WallTime, using replica: Replica) -> Bool {
@@ -29,7 +29,7 @@ extension CommandSession {
     /// Answers the plain requests that the parser would find next; returns whether there were any.
     mutating func answerBufferedRequests(by replica: Replica, at now: WallTime) -> Bool {
         guard !exchange(&hasTriedPlainRequest, with: false), parser.isBetweenRequests else { return false }
-        // A second reference to the same memory, so that the session can change while the bytes are borrowed.
+        // A second reference to the buffer lets the session be mutated while the bytes are borrowed.
         let (buffer, start) = (parser.request.buffer, parser.position)
         let end = answerPlainRequests(
             in: buffer.span, from: start, upTo: plainByteCount, by: replica, at: now)
@@ -37,7 +37,7 @@ extension CommandSession {
         return end > start
     }
 
-    /// Returns where the first request begins that is not answered.
+    /// Answers plain requests from `start` on; returns the offset of the first request that it has not answered.
     @inline(__always)
     private mutating func answerPlainRequests(
         in bytes: Span<UInt8>, from start: Int, upTo maximumByteCount: Int, by replica: Replica,
@@ -80,7 +80,7 @@ extension CommandSession {
             while count < requests.count, requests[count].read(bytes, at: end),
                 requests[count].end &- end <= maximumByteCount
             {
-                // The key has just been read from these bytes.
+                // Safe because the key's range was just parsed from these bytes.
                 let key = unsafe bytes.extracting(unchecked: requests[count].key)
                 guard let fingerprint = replica.fingerprint(ofOwned: key)
                 else { break }
@@ -97,17 +97,17 @@ extension CommandSession {
         }
     }
 
-    /// Answers requests in their order, up to one that has to go the usual way; returns how many.
+    /// Answers requests in order until one needs the general path; returns how many it answered.
     private mutating func answer(
         _ requests: Span<PlainRequest>, in bytes: Span<UInt8>, _ fingerprints: Span<KeyFingerprint>,
         by replica: Replica, at now: WallTime
     ) -> Int {
         var index = 0
-        // Neighbours with the same command are counted together. Writes have short replies, so they ask for room together, too.
+        // Consecutive requests with the same command are counted together. Writes have short replies, so they share one room check.
         while index < requests.count, client.hasRoomForReply {
             let (first, command) = (index, requests[index].command)
             let start = tally.startOfPlainCall(of: table.place(of: command), at: now)
-            // The index stays below the count of requests, and there is a fingerprint for each.
+            // Safe because the index stays below `requests.count`, and there is a fingerprint for each request.
             while index < requests.count, unsafe requests[unchecked: index].command == command,
                 answer(
                     unsafe requests[unchecked: index], in: bytes, unsafe fingerprints[unchecked: index],
@@ -126,13 +126,13 @@ extension CommandSession {
         return index
     }
 
-    /// Returns `false`, having done nothing, when the request has to go the usual way or is a read without room for its reply.
+    /// Answers one request; returns `false`, having done nothing, if it needs the general path or is a read without room for its reply.
     @inline(__always)
     private mutating func answer(
         _ request: PlainRequest, in bytes: Span<UInt8>, _ fingerprint: KeyFingerprint, by replica: Replica,
         at now: WallTime
     ) -> Bool {
-        // The request was read from these bytes, so its key lies within them.
+        // Safe because the request was parsed from these bytes, so its key lies within them.
         let key = unsafe bytes.extracting(unchecked: request.key)
         if request.command == .get {
             guard client.hasRoomForReply, case .one = client.configuration.readLevel else { return false }
@@ -148,7 +148,7 @@ extension CommandSession {
             ? WallTime(milliseconds: now.milliseconds + request.lifetimeInMilliseconds)
             : client.configuration.defaultTimeToLive.map { now + $0 }
         do throws(OperationFailure) {
-            // The value lies within the bytes, too.
+            // Safe because the value lies within the bytes, too.
             let version = try Executor.store(
                 unsafe bytes.extracting(unchecked: request.value), forKey: key, fingerprint, expiry: expiry,
                 client.writeConcern, in: replica, at: now,

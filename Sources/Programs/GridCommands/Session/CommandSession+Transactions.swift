@@ -26,7 +26,7 @@ extension CommandSession {
         }
     }
 
-    /// Gives the transaction up when its first change has met that of somebody else; returns whether it did.
+    /// Aborts the transaction if its first write found that another client had changed the watched key; returns whether it aborted.
     mutating func givesUpTransaction(after answer: CacheAnswer) -> Bool {
         guard client.transaction.isExecuting else { return false }
         guard client.transaction.isConflict(answer) else {
@@ -54,18 +54,17 @@ extension CommandSession {
         for (message, pattern) in heldPushes.takeMessages() { push(message, matching: pattern) }
     }
 
-    /// Whether what is written now would come between replies, or be thrown away with one.
+    /// Whether a push must be held back, because it would land among the replies of `EXEC` or be discarded with a muted reply.
     private var mustWait: Bool { client.transaction.isExecuting || client.reply.isMuted }
 
-    /// Writes what another client has asked; between the replies of a transaction it is lost.
+    /// Writes a `MONITOR` line; drops it while a transaction executes or replies are muted.
     package mutating func pushCommand(_ line: String) {
         if !mustWait { client.reply.writeSimpleString(line) }
     }
 
-    /// Writes a message that the client listens for; `pattern` is the one that it matched, if the client did not name
-    /// the channel.
+    /// Writes a pub/sub message; `pattern` is the subscribed pattern that it matched, or `nil` for a channel subscription.
     ///
-    /// Between the replies of a transaction it waits. It may come when the client has just stopped listening.
+    /// The message is held back while a transaction executes, and dropped if the client has unsubscribed meanwhile.
     package mutating func push(_ message: ChannelMessage, matching pattern: GlobPattern?) {
         guard !mustWait else { return heldPushes.hold(message, matching: pattern) }
         let topic = pattern.map { Topic(.pattern, $0.bytes) } ?? Topic(of: message)

@@ -7,7 +7,7 @@ package import GridStore
 
 /// One client connection: bytes in, requests to the cache and replies out.
 ///
-/// The session performs no input or output and reads no clock. Whoever drives it does this:
+/// The session performs no input or output and reads no clock. Its driver runs this loop:
 ///
 ///     session.receive(bytes)
 ///     while true {
@@ -19,7 +19,7 @@ package import GridStore
 ///         case .monitor: …
 ///         case .block(let awaited, let end): send(session.takeOutput()), wait, session.resume(at: now)
 ///         case .postpone(let end): send(session.takeOutput()), wait, go on
-///         case .survey(let survey): …; session.resume(with: result)
+///         case .clusterQuery(let query): …; session.resume(with: result)
 ///         case .administer(let request): …; session.resume(with: answer)
 ///         case .deliverOutput, .needsInput: send(session.takeOutput()), wait, go on
 ///         case .close: send(session.takeOutput()), close
@@ -27,30 +27,30 @@ package import GridStore
 ///         }
 ///     }
 ///
-/// Replies have the order of the requests. Commands on keys, and scripts with one key, are under way together in a
-/// ``Pipeline``; any other waits for those before it, and is then in progress alone. While a command waits for its
-/// answers, bytes may still be received; ``bufferedByteCount`` tells when to stop that.
+/// Replies keep the order of the requests. Keyed commands and scripts with one key run concurrently in a ``Pipeline``. Any other
+/// command waits for those before it, and then runs alone. While a command waits for its answers, the driver may keep passing in
+/// bytes; ``bufferedByteCount`` tells it when to stop reading.
 package struct CommandSession: ~Copyable {
     let table: CommandTable
     var parser: RESPParser
     var client: ClientState
     private var phase: SessionPhase = .ready
     var pipeline = Pipeline()
-    /// How long a plain request may be that is answered as it arrives; zero while anything else has to come first.
+    /// The maximum length of a plain request that is answered as it arrives; zero while earlier work has to come first.
     private(set) var directByteCount = 0
-    /// Whether the first of the bytes that were kept has just failed to begin a plain request that this node can answer.
+    /// Whether the fast path has just declined the first buffered request, so that trying it again is pointless.
     var hasTriedPlainRequest = false
     /// How often the command in progress has found nothing and was blocked.
     private var blockCount = 0
     var call = CallTimer()
-    /// Where the calls of all clients of a loop are counted.
+    /// The statistics that all clients of this event loop share.
     let tally: CommandTally
-    /// What a command needs further after its first answers.
+    /// The next step of a command that has received its first answers.
     private var followUp: CommandOutcome?
     var heldPushes = HeldPushes()
     package var slice = TimeSlice()
 
-    /// The outboxes that have something to send since they were looked at last.
+    /// The outboxes that have gained changes to send, and that the driver has yet to wake.
     package var wokenOutboxes: [Outbox] = []
 
     /// How many commands the client has sent, those with errors included.
@@ -80,7 +80,7 @@ package struct CommandSession: ~Copyable {
         _modify { yield &client.writes }
     }
 
-    /// Ends everything that the client listens to, because it is gone; returns what that changes.
+    /// Ends all subscriptions of a client that has disconnected; returns the resulting changes.
     package mutating func stopListening() -> [SubscriptionChange] { client.subscriptions.removeAll() }
 
     /// The connection in one line, as `CLIENT LIST` has it.
@@ -96,10 +96,10 @@ package struct CommandSession: ~Copyable {
     /// Whether the next request waits for the end of a pause, or for the commands before it.
     package var isPostponed: Bool { parser.holdsRequest }
 
-    /// Whether the client has yet to say who it is.
+    /// Whether the client has yet to authenticate.
     package var isAnonymous: Bool { client.user == nil }
 
-    /// Whether it waits for answers that come within the timeouts of requests.
+    /// Whether the session waits for answers to cache requests, which arrive within the request timeouts.
     package var hasRequestsUnderWay: Bool { !pipeline.isEmpty || phase.awaitsRequests }
 
     /// How many received bytes are still kept: requests that wait, and the part of one that has arrived.
@@ -133,7 +133,7 @@ package struct CommandSession: ~Copyable {
         }
     }
 
-    /// Goes on until something is needed from outside; `now` is the time of the commands that begin.
+    /// Runs commands until the session needs something from its driver; `now` is the start time of the commands that begin.
     ///
     /// With a `replica` the values that this node owns are read and stored there at once; the caller
     /// then wakes its outboxes.
@@ -155,7 +155,7 @@ package struct CommandSession: ~Copyable {
             if !pipeline.isEmpty, followUp == nil {
                 if pipeline.findRequest() { return .dispatch }
                 if pipeline.hasReply {
-                    // A client that loses its connection finds another node; an error it may pass on to its user.
+                    // Close instead of replying: a client tries another node if disconnected, but may pass an error on to its user.
                     if replica?.acceptsRequests == false, pipeline.isRefused {
                         phase = .closing
                     } else if let rest = pipeline.writeReply(to: &client, countingIn: tally, at: now) {
@@ -189,7 +189,7 @@ package struct CommandSession: ~Copyable {
                     return .needsInput
                 }
             } catch {
-                // The error comes up again.
+                // The parser throws the same error again once the pipeline has drained.
                 guard pipeline.isEmpty else { return .needsInput }
                 client.latestCommand = CommandPlace()
                 client.write(CommandError(message: error.message))
@@ -212,7 +212,7 @@ package struct CommandSession: ~Copyable {
         }
     }
 
-    /// Answers the next requests or has them join the pipeline, if they are short and on keys; returns whether there were any.
+    /// Answers the next short keyed commands, or adds them to the pipeline; returns whether there were any.
     private mutating func takeShortRequests(by replica: Replica, at now: WallTime) -> Bool {
         if pipeline.isEmpty, answerBufferedRequests(by: replica, at: now) { return true }
         guard var run = KeyedRun(for: client, at: replica, countingIn: tally, at: now) else { return false }
@@ -222,7 +222,7 @@ package struct CommandSession: ~Copyable {
         return count > 0
     }
 
-    /// The same for the request that the parser holds.
+    /// Answers the parser's current request or adds it to the pipeline; returns `false` if the request must run alone.
     private mutating func beginKeyedCommand(by replica: Replica, at now: WallTime) -> Bool {
         guard var run = KeyedRun(for: client, at: replica, countingIn: tally, at: now),
             run.takeRequest(of: parser, for: &client, into: &pipeline, waking: &wokenOutboxes)
@@ -231,7 +231,7 @@ package struct CommandSession: ~Copyable {
         return true
     }
 
-    /// The limits of who has authenticated hold from the next request on.
+    /// Selects the parser limits for the next request, which depend on whether the client has authenticated.
     private mutating func adjustLimits() {
         let limits = isAnonymous ? .beforeAuthentication : client.configuration.limits
         if parser.limits != limits { parser.limits = limits }
@@ -272,7 +272,7 @@ package struct CommandSession: ~Copyable {
                 return carryOut(outcome)
             }
             if client.tracking.isOn { client.tracking.noteBeginning(of: parser.request) }
-            // The handlers of memcached repeat keys in their replies, and find the names themselves.
+            // The memcached handlers echo keys in their replies, so they get the keys unchanged and derive the stored names themselves.
             let outcome =
                 client.configuration.dialect == .memcached
                     || parser.request.namesKeysAsStored(in: client.keySpace)
@@ -287,7 +287,7 @@ package struct CommandSession: ~Copyable {
         }
     }
 
-    /// Does what a command needs; a single request that this node can answer takes nothing from outside.
+    /// Carries out a command's next step; answers a single request locally, without the driver, if this node can.
     private mutating func carryOut(_ outcome: CommandOutcome, by replica: Replica?, at now: WallTime)
         -> SessionStep?
     {
@@ -302,7 +302,7 @@ package struct CommandSession: ~Copyable {
         return nil
     }
 
-    /// Does what a command needs; returns what that takes from outside, if anything.
+    /// Carries out a command's next step; returns what the driver has to do for it, if anything.
     mutating func carryOut(_ outcome: CommandOutcome) -> SessionStep? {
         let step = begin(outcome)
         if isAwaitingAnswer || client.facilities.slowLog.takesEverything { call.hasWaited = true }
@@ -359,7 +359,7 @@ package struct CommandSession: ~Copyable {
     }
 
     private mutating func performAll(_ requests: [CacheRequest], isUpdate: Bool) -> SessionStep? {
-        // Before the first of them changes anything.
+        // Check all keys before the first request changes anything.
         if let refusal = requests.firstInvalidKey {
             phase = .ready
             client.write(CommandError(refusal, isUpdate: isUpdate))
@@ -396,7 +396,7 @@ package struct CommandSession: ~Copyable {
     package mutating func resume(at now: WallTime, after interruption: Interruption? = nil) {
         guard case .blocked(let blocking) = phase else { preconditionFailure("no command is blocked") }
         (phase, client.now) = (.ready, now)
-        // The time for which it was blocked is no latency.
+        // The time spent blocked does not count as latency.
         if call.beganAt != nil { call.beganAt = tally.clock() }
         guard interruption != nil || blocking.end.map({ $0 <= now }) == true else {
             return followUp = blocking.attempt(&client)
@@ -405,12 +405,12 @@ package struct CommandSession: ~Copyable {
         client.write(CommandError("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
     }
 
-    /// What the command in progress needs of the values that it reads.
+    /// The part of each value that the command in progress needs to read.
     package var awaitedPart: ValuePart { phase.awaitedPart }
 
     /// Writes the reply of the command in progress, or goes on with it; a failure is an error, never a missing value.
     ///
-    /// - Precondition: ``next(at:)`` returned ``SessionStep/performAll(_:)``, and `answers` are as many.
+    /// - Precondition: ``next(at:)`` returned ``SessionStep/performAll(_:)``, and there is one answer for each request.
     package mutating func resume(with answers: [CacheAnswer]) {
         let awaited = exchange(&phase, with: .ready)
         client.writes.note(answers)
@@ -430,7 +430,7 @@ package struct CommandSession: ~Copyable {
 
     /// Writes the reply of the command in progress.
     ///
-    /// - Precondition: ``next(at:)`` returned ``SessionStep/survey(_:)``.
+    /// - Precondition: ``next(at:)`` returned ``SessionStep/clusterQuery(_:)``.
     package mutating func resume(with result: Result<ClusterQueryResults, OperationFailure>) {
         guard case .awaitingQuery(let continuation) = phase else {
             preconditionFailure("no command waits for what is found among the keys")

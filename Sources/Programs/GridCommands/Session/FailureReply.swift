@@ -2,16 +2,16 @@ import GridIdentity
 package import GridReplication
 import GridStore
 
-// How failures of the cluster are told to clients.
+// How failures of the cluster are reported to clients.
 //
 // The first word decides what a client library does. `CLUSTERDOWN` and `TRYAGAIN` make libraries try again, some at
 // once and by themselves. So they are only used where trying again is safe: the request was a read, or changed
 // nothing. A write whose fate is unknown has a word that no library knows (`TIMEOUT`): only the caller can decide.
 
 extension CommandError {
-    /// The error of a command whose requests were answered so, or `nil` when none failed.
+    /// Creates the error for a command with these answers; returns `nil` if no request failed.
     ///
-    /// A failure that leaves a write in doubt is told before others.
+    /// A failure that leaves a write in doubt takes precedence over others.
     init?(failuresOf answers: [CacheAnswer], isUpdate: Bool) {
         var worst: OperationFailure?
         var failureCount = 0
@@ -103,7 +103,7 @@ extension CommandError {
 }
 
 extension [CacheRequest] {
-    /// Why the first of these requests that names an impossible key will be refused; `nil` when all keys are possible.
+    /// The failure for the first key that is empty or too long; `nil` if all keys are valid.
     var firstInvalidKey: OperationFailure? {
         let maximum = StoreConfiguration.maximumKeyByteCount
         for request in self {

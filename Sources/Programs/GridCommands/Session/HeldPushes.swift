@@ -3,9 +3,9 @@ import GridReplication
 
 /// Messages and invalidations that wait for the end of a command, because they must not come between its replies.
 struct HeldPushes {
-    /// Further messages are lost.
+    /// Messages beyond this count are dropped.
     private static let maximumMessageCount = 1_024
-    /// When more wait, the client is told to forget all keys instead.
+    /// Beyond this count, the held invalidations are replaced by one that invalidates all keys.
     private static let maximumInvalidationCount = 256
 
     private var messages: [(ChannelMessage, pattern: GlobPattern?)] = []
@@ -26,7 +26,7 @@ struct HeldPushes {
         invalidations.append(invalidation)
     }
 
-    /// Holds one for each key that has none yet.
+    /// Holds an invalidation for each key that has none yet.
     mutating func holdInvalidations(of keys: [[UInt8]]) {
         for key in keys where !invalidations.contains(Invalidation(of: [key])) {
             hold(Invalidation(of: [key]))

@@ -2,7 +2,7 @@ import GridDeterminism
 import GridReplication
 import GridStore
 
-/// One thing that has happened to a key, as a keyspace notification tells it.
+/// One event on a key, as a keyspace notification reports it.
 package struct KeyEvent: Sendable {
     let word: String
     /// The letter of `notify-keyspace-events` that selects it.

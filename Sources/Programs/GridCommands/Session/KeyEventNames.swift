@@ -1,12 +1,12 @@
 /// The keyspace events of a command that stores a whole key; they replace those of its single changes.
 package struct KeyEventNames: Sendable {
-    /// For the key that it stores.
+    /// The event for the key that the command stores.
     let stored: String
     let kind: KeyEventSelection
-    /// For a key that it deletes.
+    /// The event for a key that the command deletes.
     let deleted: String
 
-    /// `nil` for a command whose changes tell what it has done.
+    /// Returns `nil` for a command whose events follow from its individual changes.
     init?(command name: String) {
         switch name {
         case "rename", "renamenx": (stored, kind, deleted) = ("rename_to", .generic, "rename_from")

@@ -2,9 +2,9 @@
 ///
 /// Source: redis.io, "Redis keyspace notifications".
 package struct KeyEventSelection: OptionSet, Hashable, Sendable, LosslessStringConvertible {
-    /// In the order of the bits, which is that in which Redis writes them.
+    /// The letters in the order of the bits, which is also the order in which Redis prints them.
     ///
-    /// Those of streams and modules are taken, and never happen.
+    /// The letters for streams and modules are accepted, but their events never occur.
     private static let letters = Array("g$lshzxetdnKEm")
 
     static let generic = Self(rawValue: 1 << 0)
@@ -16,9 +16,9 @@ package struct KeyEventSelection: OptionSet, Hashable, Sendable, LosslessStringC
     static let expired = Self(rawValue: 1 << 6)
     static let evicted = Self(rawValue: 1 << 7)
     package static let added = Self(rawValue: 1 << 10)
-    /// To the channel that has the name of the key.
+    /// `K`: publish to the `__keyspace@` channel, which is named after the key.
     static let byKey = Self(rawValue: 1 << 11)
-    /// To the channel that has the name of the event.
+    /// `E`: publish to the `__keyevent@` channel, which is named after the event.
     static let byEvent = Self(rawValue: 1 << 12)
     static let missed = Self(rawValue: 1 << 13)
     /// What `A` stands for.

@@ -7,10 +7,10 @@ package import GridStore
 package import GridVersioning
 private import Synchronization
 
-/// Gathers what happens to keys, until it is published; from any thread.
+/// Collects keyspace events until they are published; any thread may use it.
 ///
-/// What a client does is told by the node that it asked, and what a store does by the primary of the key: so a cluster tells
-/// each event once. An expiry happens at every owner; its messages have an identity, so that more than one of them may tell it.
+/// The entry node publishes the events of commands, and the key's primary those of the store, so the cluster publishes each event
+/// once. An expiry happens at every owner; its messages carry an identity for deduplication, so several owners may publish it.
 package final class KeyEvents: Sendable {
     private struct Event {
         let word: String
@@ -26,7 +26,7 @@ package final class KeyEvents: Sendable {
         var wake: (@Sendable () -> Void)?
     }
 
-    /// So much waits; further events are lost, as any message may be.
+    /// The limit on the memory of queued events; further events are dropped, as any pub/sub message may be.
     static let maximumByteCount = 8 << 20
 
     private let state = Locked(State())
@@ -35,26 +35,26 @@ package final class KeyEvents: Sendable {
 
     init(_ supervision: Supervision) { self.supervision = supervision }
 
-    /// Whether anything that clients do is an event.
+    /// Whether any selected event class is caused by client commands.
     package var watchesRequests: Bool { supervision[.keyEvents] }
 
     package var selection: KeyEventSelection {
         get { KeyEventSelection(rawValue: selected.load(ordering: .relaxed)) }
         set {
             selected.store(newValue.rawValue, ordering: .relaxed)
-            // What a store does needs no look at commands.
+            // Events of the store, such as evictions, do not require inspecting commands.
             supervision[.keyEvents] = !newValue.isDisjoint(with: [
                 .generic, .string, .missed, .list, .set, .hash, .sortedSet,
             ])
         }
     }
 
-    /// Has `wake` called when there are messages and there were none; it must be brief and must not call the store.
+    /// Sets a callback for when the queue becomes non-empty; `wake` must be brief and must not call the store.
     package func observe(_ wake: @escaping @Sendable () -> Void) { state.withLock { $0.wake = wake } }
 
     /// Removes and returns what is to be published, with the slots of the keys.
     ///
-    /// `speaksFor` tells whether that includes what the store did in a slot; expiries are always included.
+    /// `speaksFor` returns whether this node publishes the store's events for a slot; expiries are always included.
     package func takeMessages(speaksFor: (KeySlot) -> Bool) -> [(slot: KeySlot, message: ChannelMessage)] {
         let events = state.withLock { state in
             state.byteCount = 0
@@ -77,7 +77,7 @@ package final class KeyEvents: Sendable {
         }
     }
 
-    /// Notes what came of requests of a client that were carried out together, for a command that may have `events` of its own.
+    /// Records the events of a command's answered requests; `events` overrides them if the command has its own.
     package func note(_ requests: [CacheRequest], _ answers: [CacheAnswer], as events: CommandEvents? = nil) {
         var changes: [(update: EntryUpdate, result: UpdateResult)] = []
         for (request, answer) in zip(requests, answers) {

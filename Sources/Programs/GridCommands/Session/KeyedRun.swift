@@ -4,9 +4,9 @@ import GridNode
 import GridReplication
 import GridStore
 
-/// Carries ``KeyedCommand``s out as far as this node can by itself, on the bytes of their requests, and leaves the rest to a ``Pipeline``.
+/// Executes ``KeyedCommand``s in place in the received bytes if this node can, and leaves the others to a ``Pipeline``.
 ///
-/// A request is parsed and hashed once. Short ones are read sixteen at a time, so that their look-ups wait for memory together.
+/// A request is parsed and hashed once. Short ones are read sixteen at a time, and their look-ups are prefetched together.
 struct KeyedRun: ~Copyable {
     /// A request that was read ahead.
     private struct Found {
@@ -17,13 +17,13 @@ struct KeyedRun: ~Copyable {
     private let executor: Executor
     private let tally: CommandTally
     private let now: WallTime
-    /// The operand of the command on a collection that is being taken; a ``PlainOperation`` uses its memory again.
+    /// The operand of the current collection command; a ``PlainOperation`` reuses its memory.
     private var operation = CollectionOperation()
     private var hasRunScript = false
 
     private var replica: Replica { executor.replica }
 
-    /// `nil` while the client's commands have to go one by one.
+    /// Returns `nil` while the client's commands must run one at a time.
     @inline(__always)
     init?(
         for client: borrowing ClientState, at replica: Replica, countingIn tally: CommandTally,
@@ -35,7 +35,7 @@ struct KeyedRun: ~Copyable {
         (executor, self.tally, self.now) = (Executor(replica), tally, now)
     }
 
-    /// Takes the next requests of the parser, up to one that has to go on its own; returns how many.
+    /// Takes the parser's next requests until one must run alone; returns how many it took.
     @inline(never)
     mutating func takeShortRequests(
         of parser: inout RESPParser, for client: inout ClientState, into pipeline: inout Pipeline,
@@ -64,7 +64,7 @@ struct KeyedRun: ~Copyable {
         return count
     }
 
-    /// Takes the request that the parser holds; returns `false`, having done nothing, when it has to go on its own.
+    /// Takes the request that the parser holds; returns `false`, having done nothing, if it must run alone.
     @inline(never)
     mutating func takeRequest(
         of parser: borrowing RESPParser, for client: inout ClientState, into pipeline: inout Pipeline,
@@ -103,7 +103,7 @@ struct KeyedRun: ~Copyable {
         return count
     }
 
-    /// Takes a request unless it gets an error; `fingerprint` is that of the first key as the client has named it.
+    /// Takes a request, or returns `false` if it must run alone, as for an error; `fingerprint` is of the first key as the client sent it.
     @inline(__always)
     private mutating func take(
         _ request: borrowing RESPRequest, inRow row: Int, _ fingerprint: KeyFingerprint,
@@ -142,7 +142,7 @@ struct KeyedRun: ~Copyable {
             let command = KeyedCommand.operate(isRead: plain.isRead, client, then: plain.reply)
             return run(command, request, place, fingerprint, spelling, &client, &pipeline, &woken)
         }
-        // An error comes up again, and is written then.
+        // The general path meets the same error again, and writes it.
         guard let command = try? tally.table.commands[row].keyedHandler?(request, client) else {
             return false
         }
@@ -191,7 +191,7 @@ struct KeyedRun: ~Copyable {
         _ spelling: Span<UInt8>,
         _ client: inout ClientState, _ pipeline: inout Pipeline, _ woken: inout [Outbox]
     ) -> Bool {
-        // An error comes up again, and is written then.
+        // The general path meets the same error again, and writes it.
         guard pipeline.hasRoomForScript, request.range(at: 2).count == 1,
             request.span(at: 2)[0] == UInt8(ascii: "1"),
             let asked = try? ScriptRequest(request, of: client),
@@ -227,7 +227,7 @@ struct KeyedRun: ~Copyable {
         return true
     }
 
-    /// Writes the reply, if it is one that needs no copy of anything; returns `false`, having done nothing, otherwise.
+    /// Executes the command locally and replies without copying; returns `false`, having done nothing, if that is not possible.
     @inline(__always)
     private func replyAtOnce(
         to command: borrowing KeyedCommand, _ request: borrowing RESPRequest, _ fingerprint: KeyFingerprint,
@@ -297,7 +297,7 @@ struct KeyedRun: ~Copyable {
         return body(request.buffer.span.extracting(command.operand(ofKeyAt: index, in: request)))
     }
 
-    /// Calls `body` for the keys in their order until it returns `false`; their look-ups wait for memory together.
+    /// Calls `body` for each key in order until it returns `false`; prefetches the look-ups in groups.
     @inline(__always)
     private func forEachKey(
         of command: borrowing KeyedCommand, _ request: borrowing RESPRequest, _ first: KeyFingerprint,

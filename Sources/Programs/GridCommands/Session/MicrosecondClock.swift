@@ -1,17 +1,17 @@
 import GridDeterminism
 private import Synchronization
 
-/// The time that `TIME` tells; from any thread.
+/// The clock behind the `TIME` command, which any thread may use.
 ///
-/// Rate limiters use it as the name of a request, so a node never tells the same time twice, unless its clock is set back.
+/// Rate limiters use the time as a request ID, so a node never returns the same time twice, unless its clock is set back.
 package final class MicrosecondClock: Sendable {
-    /// A clock that is further behind what was told has been set back.
+    /// If the clock is this far behind the last returned time, it counts as having been set back.
     private static let longestLeadInMicroseconds: UInt64 = 1_000_000
 
     private let read: @Sendable () -> UInt64
     private let latest = Atomic<UInt64>(0)
 
-    /// `read` gives the microseconds since 1970 by the machine's clock; without it, the time of a command is all that is known.
+    /// Creates a clock; `read` returns the system's microseconds since 1970, and without it only a command's start time is used.
     package init(reading read: @escaping @Sendable () -> UInt64 = { 0 }) { self.read = read }
 
     /// The microseconds since 1970 for a command that began at `wall`, which may follow the clocks of other members.

@@ -5,7 +5,7 @@ import GridStore
 
 /// How the answer of the cache becomes the reply of a command that made one request.
 enum PendingReply: Hashable, Sendable {
-    // Of a read.
+    // Replies to reads.
 
     /// The value, or null.
     case value
@@ -20,7 +20,7 @@ enum PendingReply: Hashable, Sendable {
     case expiry(ExpiryReply)
     case collectionRead(CollectionReply)
 
-    // Of an update.
+    // Replies to updates.
 
     /// `OK`, whatever was there before.
     case okay
@@ -48,7 +48,7 @@ enum PendingReply: Hashable, Sendable {
         }
     }
 
-    /// What a read needs of the value.
+    /// The part of the value that a read needs.
     var part: ValuePart {
         switch self {
         case .valuePart(let part): part
@@ -161,12 +161,12 @@ enum CombinedReply: Hashable, Sendable {
         }
     }
 
-    /// What reads need of the values.
+    /// The part of each value that the reads need.
     var part: ValuePart { self == .foundCount ? .nothing : .whole }
 
     /// The error of a reply that would have more than `maximumByteCount` bytes of values, or `nil`.
     ///
-    /// One request may name a long value a million times; memory must not follow.
+    /// One request may name a long value a million times, so the reply could otherwise exhaust memory.
     func excess(of answers: [CacheAnswer], over maximumByteCount: Int) -> CommandError? {
         guard self == .values else { return nil }
         let byteCount = answers.reduce(0) { $0 + ($1.entry?.value.count ?? 0) }
@@ -193,10 +193,10 @@ enum CombinedReply: Hashable, Sendable {
     }
 }
 
-/// In which form the expiry of an entry is told.
+/// The form in which a reply reports the expiry of an entry.
 struct ExpiryReply: Hashable, Sendable {
     let unit: TimeUnit
-    /// Since when the remaining time counts, or `nil` to tell the time of expiry itself.
+    /// The time from which the TTL is counted, or `nil` to report the absolute expiry time.
     let now: WallTime?
 
     /// −1 without an expiry, else the time; seconds are rounded to the nearest.
@@ -267,7 +267,7 @@ extension CacheAnswer {
         }
     }
 
-    /// What came of each step of a transaction; `nil` when a requirement did not hold.
+    /// The answer to each step of a transaction; `nil` if a requirement did not hold.
     var steps: [CacheAnswer]? {
         switch self {
         case .decided(let answers): answers

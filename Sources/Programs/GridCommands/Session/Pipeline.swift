@@ -9,14 +9,14 @@ import GridStore
 /// Replies keep the order of the commands. A request waits for the earlier ones of its key, unless all of them are reads; so each key
 /// sees its commands in order, whatever is retried or sent to a stand-in.
 ///
-/// Nothing follows a script that may need other keys than its own. If the primary declines a script, the session runs it.
+/// No command is added after a script that may use undeclared keys. If the primary declines a script, the session runs it.
 ///
-/// Memory is bounded: reads are begun by what the latest values weighed, a postponed read by the length that it has learned, and a
-/// value that comes too early is read again.
+/// Memory is bounded: the number of reads in flight depends on the size of recent values, or on the size that a postponed read has
+/// reported. A value that arrives while too much is buffered for earlier commands is dropped, and read again later.
 struct Pipeline: Sendable {
     /// A command whose reply is not written yet.
     private struct Command: Sendable {
-        /// How long its request is, and how many bytes of the transcript it takes with keys and operands that are not part of that.
+        /// The length of the request, and its size in the transcript including keys and operands that were copied separately.
         let byteCount: Int
         let keptByteCount: Int
         /// `nil` for a script.
@@ -26,13 +26,13 @@ struct Pipeline: Sendable {
         /// When it began, if its duration is measured.
         let start: Instant?
         let stepCount: Int
-        /// Whether the client had sent nothing behind it, and so may be waiting for it.
+        /// Whether the client had sent nothing after this command, and so may be waiting for its reply.
         var endsBurst = false
     }
 
     private enum State: Comparable, Sendable {
         case blocked, ready, sent
-        /// A script that the session has yet to run, and one that it has taken over.
+        /// The primary has declined the script and the session has yet to run it, or the session has taken the script over.
         case declined, takenOver
         case answered
     }
@@ -42,7 +42,7 @@ struct Pipeline: Sendable {
         let isUpdate: Bool
         var state: State
         var byteCount = 0
-        /// Where they lie among all bytes that the transcript has ever had.
+        /// The ranges of key and operand, counted from the first byte that the transcript ever held.
         var key = 0..<0
         var operand = 0..<0
 
@@ -51,12 +51,12 @@ struct Pipeline: Sendable {
 
     static var maximumStepCount: Int { 256 }
     private static var maximumScriptCount: Int { 16 }
-    /// How many bytes may be held, and how many of values may be on their way.
+    /// The limit on the bytes held, together with the expected size of the values in flight.
     private static var maximumByteCount: Int { 4 << 20 }
     private static var frugalLimits: (byteCount: Int, stepCount: Int) { (8 << 10, 48) }
     /// About what a step takes in the arrays, with its command and its answer.
     private static var stepByteCount: Int { 320 }
-    /// What a value is taken to weigh until some have come.
+    /// The assumed size of a value until some have arrived.
     private static var assumedByteCount: Int { 128 << 10 }
 
     private var commands: [Command] = []
@@ -68,7 +68,7 @@ struct Pipeline: Sendable {
     private var removedTranscriptCount = 0
     /// Where the command that is being added begins in the transcript, and its first step.
     private var adding = (byte: 0, step: 0)
-    // Side by side; the answers apart, so that a search through the steps touches no references. Those without a step are missing.
+    // Parallel arrays, so that scanning the steps touches no reference counts. Spare answers without a step are `.missing`.
     private var steps: [Step] = []
     private var answers: [CacheAnswer] = []
     private var firstStep = 0
@@ -82,9 +82,9 @@ struct Pipeline: Sendable {
     private var scriptCount = 0
     /// Whether nothing may be added until the pipeline is empty.
     private var isClosed = false
-    /// Whether a request has been refused for now; nothing is begun or added meanwhile.
+    /// Whether the driver has refused a request for now; no request is begun or added meanwhile.
     var isThrottled = false
-    /// Whether it holds as little as it can, because the node is short of buffers.
+    /// Whether the pipeline uses much lower limits, because the node is short of buffers.
     var isFrugal: Bool {
         get { byteLimit < Self.maximumByteCount }
         set {
@@ -94,13 +94,13 @@ struct Pipeline: Sendable {
     }
     private var byteLimit = Self.maximumByteCount
     private var stepLimit = Self.maximumStepCount
-    /// The bytes of its requests, here and on their way, and of the answers that have come.
+    /// The bytes of the requests, both here and in flight, and of the answers that have arrived.
     private var heldByteCount = 0
-    /// What is still in the arrays of commands that have been replied to.
+    /// The bytes of commands that have their replies but have not been compacted away yet.
     private var removedByteCount = 0
     private var valueByteCount = Self.assumedByteCount
 
-    /// Whether the output has the last reply to what the client had sent at some moment.
+    /// Whether the output contains the reply to the last command of a burst, for which the client may be waiting.
     private var hasAnsweredBurst = false
 
     var isEmpty: Bool { commands.isEmpty }
@@ -110,7 +110,7 @@ struct Pipeline: Sendable {
 
     var stepCount: Int { steps.count - firstStep }
 
-    /// Whether so many bytes of replies had better wait for those that the client has asked for at the same time.
+    /// Whether `byteCount` bytes of replies should wait, to be sent together with the other replies of the same burst.
     func gathers(byteCount: Int) -> Bool { !isEmpty && !hasAnsweredBurst && byteCount < 16 << 10 }
 
     mutating func noteOutputSent() { hasAnsweredBurst = false }
@@ -184,14 +184,14 @@ struct Pipeline: Sendable {
         return removedTranscriptCount + start..<removedTranscriptCount + start + bytes.count
     }
 
-    /// `start` is when the command began, if its duration is measured.
+    /// Finishes adding a command; `start` is when it began, if its duration is measured.
     mutating func endCommand(
         replying reply: KeyedCommand.Reply?, of place: CommandPlace, since start: Instant?,
         spelling: Span<UInt8>,
         at now: WallTime
     ) {
         let keptByteCount = transcript.count - adding.byte
-        // The other half is on its way to the primary.
+        // The bytes count twice, because a second copy travels to the primary.
         heldByteCount += 2 * keptByteCount
         if case nil = reply { scriptCount += 1 }
         commands.append(
@@ -204,7 +204,7 @@ struct Pipeline: Sendable {
     /// Takes no more commands until all have their replies.
     mutating func close() { isClosed = true }
 
-    /// Nothing follows the latest command for now.
+    /// Marks the latest command as the end of a burst: the client has sent nothing after it so far.
     mutating func endBurst() { if !isEmpty { commands[commands.count - 1].endsBurst = true } }
 
     // MARK: Asking
@@ -317,12 +317,12 @@ struct Pipeline: Sendable {
         return true
     }
 
-    /// Whether nothing was done of all commands, because the node has ceased to serve.
+    /// Whether every request in the pipeline was refused because the node is shutting down.
     var isRefused: Bool {
         (firstStep..<steps.count).allSatisfy { steps[$0].state == .answered && answers[$0].isOfShutdown }
     }
 
-    /// Writes the reply of the first command, and removes that; or returns what a script needs first, and is then called again.
+    /// Writes the first command's reply and removes the command, or returns the work that a script needs before the caller tries again.
     ///
     /// - Precondition: it ``hasReply``.
     mutating func writeReply(to client: inout ClientState, countingIn tally: CommandTally, at now: WallTime)
@@ -372,7 +372,7 @@ struct Pipeline: Sendable {
             ofReceived: transcript.span.extracting(firstByte..<firstByte + command.byteCount))
     }
 
-    /// Writes the reply of the script that is first; returns what the session has to do for it.
+    /// Finishes the script at the head of the pipeline; returns the work left for the session, such as running it or publishing.
     @inline(never)
     private mutating func concludeScript(_ client: inout ClientState) -> CommandOutcome? {
         let (state, command) = (steps[firstStep].state, commands[firstCommand])
@@ -386,7 +386,7 @@ struct Pipeline: Sendable {
             if state == .declined {
                 var parser = RESPParser(limits: client.configuration.limits)
                 parser.receive(transcript.span.extracting(firstByte..<firstByte + command.byteCount))
-                // It was parsed before.
+                // Parsing cannot fail, because these bytes were parsed before.
                 _ = try? parser.nextRequest()
                 rest = .runOptimistically(
                     try ScriptRequest(parser.request, of: client).optimisticTransaction.declined)
@@ -409,9 +409,9 @@ struct Pipeline: Sendable {
         return rest
     }
 
-    /// Gives back the room that long requests and long pipelines have left.
+    /// Frees the capacity left over from long requests and long pipelines.
     mutating func releaseMemory(above byteCount: Int) {
-        // Allocating them again for each burst pays only where very many clients share the memory.
+        // Reallocating the arrays for each burst is worthwhile only when very many clients share the memory.
         if steps.capacity
             > max(byteCount / Self.stepByteCount, 4 * (byteCount < 4 << 10 ? stepCount + 1 : stepLimit))
         {
@@ -423,7 +423,7 @@ struct Pipeline: Sendable {
         transcript.releaseMemory(above: byteCount)
     }
 
-    /// Frees what has been replied to; an idle client keeps little memory.
+    /// Removes the commands that have their replies, so that an idle client keeps little memory.
     private mutating func compact() {
         commands.removeFirst(firstCommand)
         steps.removeFirst(firstStep)
@@ -438,6 +438,6 @@ struct Pipeline: Sendable {
 }
 
 extension CacheAnswer {
-    /// Whether the node has ceased to serve since the request was taken.
+    /// Whether the request was refused because the node began to shut down.
     package var isOfShutdown: Bool { if case .failed(.shuttingDown) = self { true } else { false } }
 }

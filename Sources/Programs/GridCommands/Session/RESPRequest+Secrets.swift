@@ -4,7 +4,7 @@ extension RESPRequest {
         isPassword(at: index) ? Array("(redacted)".utf8) : bytes(at: index)
     }
 
-    /// Whether it follows `AUTH`, be that the command or, as `HELLO 3 AUTH name password`, a part of it.
+    /// Whether the argument is a credential: it follows the `AUTH` command, or the `AUTH` in `HELLO 3 AUTH name password`.
     private func isPassword(at index: Int) -> Bool {
         guard index > 0 else { return false }
         if isKeyword("AUTH", at: 0) { return true }

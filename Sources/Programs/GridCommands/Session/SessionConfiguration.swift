@@ -8,31 +8,31 @@ package struct SessionConfiguration: Hashable, Sendable {
     package var readLevel: ReadLevel
     /// How many copies of a write must exist before it is acknowledged.
     package var writeConcern: WriteConcern
-    /// The life time of values that are stored without one, or `nil` when they do not expire.
+    /// The TTL of values that are stored without one, or `nil` if they do not expire.
     package var defaultTimeToLive: Duration?
-    /// The same for key spaces in which it is another one, by their numbers.
+    /// Overrides of ``defaultTimeToLive``, by database number.
     package var keySpaceTimesToLive: [UInt8: Duration?] = [:]
     package var limits: RESPLimits
-    /// From how many bytes of output on the client must read before further requests are looked at.
+    /// The amount of unsent output at which the session stops taking requests until the client reads.
     package var outputHighWaterByteCount: Int
     /// The most bytes of values that one command may be answered with.
     package var maximumReplyByteCount: Int
     /// Whether clients of Redis Cluster are told which node owns which keys.
     package var isCluster: Bool
-    /// Whether they get `MOVED` when what they were told has become out of date.
+    /// Whether cluster clients get `MOVED` when their slot map is out of date.
     package var redirects = false
     /// Whether the client has come to the port at which the node calls itself a replica.
     package var isReplicaPort = false
-    /// Empty when the node has none.
+    /// The node's zone; empty if it has none.
     package var zone = ""
     /// How much CPU time the scripts of one command may take.
     package var scriptTimeLimitInMilliseconds: Int32 = Int32(CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS)
-    /// The version of Redis that clients are told; some enable features by it.
+    /// The Redis version reported to clients, some of which enable features by it.
     package var advertisedRedisVersion: String
 
     /// Makes a configuration.
     ///
-    /// - Precondition: a default life time is positive, and so are the byte counts.
+    /// - Precondition: a default TTL is positive, and so are the byte counts.
     package init(
         readLevel: ReadLevel = .one, writeConcern: WriteConcern = .one, defaultTimeToLive: Duration? = nil,
         limits: RESPLimits = RESPLimits(), outputHighWaterByteCount: Int = 1 << 20,

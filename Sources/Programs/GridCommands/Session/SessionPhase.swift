@@ -5,7 +5,7 @@ enum SessionPhase {
     case ready
     case awaitingAnswer(PendingReply)
     case awaitingAnswers(CombinedReply, count: Int)
-    /// Without `isUpdate` the continuation hears of failures.
+    /// If `isUpdate` is `nil`, failed answers go to the continuation instead of becoming an error reply.
     case awaitingFollowUp(CommandContinuation, isUpdate: Bool?)
     case blocked(Blocking)
     case awaitingQuery(ClusterQueryContinuation)
@@ -22,7 +22,7 @@ enum SessionPhase {
         }
     }
 
-    /// Whether those are answers to requests for keys.
+    /// Whether the session waits for answers to cache requests.
     var awaitsRequests: Bool {
         switch self {
         case .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp: true
@@ -30,7 +30,7 @@ enum SessionPhase {
         }
     }
 
-    /// What is needed of the values that are awaited.
+    /// The part of each awaited value that the command needs.
     var awaitedPart: ValuePart {
         switch self {
         case .awaitingAnswer(let reply): reply.part

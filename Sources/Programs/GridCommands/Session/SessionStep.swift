@@ -5,23 +5,23 @@ import GridStore
 
 /// What a ``CommandSession`` needs next.
 package enum SessionStep: Hashable, Sendable {
-    /// Carry out these requests, side by side, and resume with their answers in this order.
+    /// Execute these requests concurrently, and resume with their answers in the same order.
     case performAll([CacheRequest])
     /// Begin what ``CommandSession/offerRequests(to:)`` hands over, and go on; resume with each answer and its ticket whenever that comes.
     case dispatch
-    /// Ask the cluster this about all its keys, and resume with the result.
+    /// Run this query across the cluster, and resume with the result.
     case clusterQuery(ClusterQuery)
-    /// From now on give the client other messages; nothing is to be resumed.
+    /// Apply these changes to the client's subscriptions; nothing is to be resumed.
     case resubscribe([SubscriptionChange])
     /// From now on tell the client when one of these keys changes or expires; nothing is to be resumed.
     case track([TrackedKey])
-    /// From now on tell the client what others ask; nothing is to be resumed.
+    /// From now on send the client the commands of other clients (`MONITOR`); nothing is to be resumed.
     case monitor
     /// Carry out this request, which only the server can, and resume with the answer.
     case administer(AdministrativeRequest)
     /// Send what was written; resume when one of these keys may have changed, and at this time at the latest.
     case block(Awaited, until: WallTime?)
-    /// Send what was written; come back at this time, or when somebody has ended the pause.
+    /// Send what was written; come back at this time, or when `CLIENT UNPAUSE` ends the pause.
     case postpone(until: WallTime)
     /// Send what was written; come back when the client has read it. Backpressure against clients that only write.
     case deliverOutput
@@ -29,7 +29,7 @@ package enum SessionStep: Hashable, Sendable {
     case needsInput
     /// Send what was written and close the connection.
     case close
-    /// Cut the connection off without another word: who sent this speaks HTTP.
+    /// Close the connection without sending anything, because the client speaks HTTP.
     case abort
 
     /// Whether only a node that takes part in the cluster can carry it out.
@@ -56,15 +56,15 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case removeAllEntries
     /// The same after this time, unless another flush comes first; answered at once.
     case removeAllEntriesLater(Duration)
-    /// Give a message to everybody who listens, at any node; answered by ``AdministrativeAnswer/count(_:)``.
+    /// Send a message to the subscribers at all nodes; answered by ``AdministrativeAnswer/count(_:)``.
     case publish(ChannelMessage)
     /// The same for the messages of a script whose reply is written; answered by ``AdministrativeAnswer/silent``.
     case publishCommitted([ChannelMessage])
-    /// The channels that somebody listens to; answered by ``AdministrativeAnswer/names(_:)``.
+    /// The channels that have subscribers; answered by ``AdministrativeAnswer/names(_:)``.
     case listChannels(Topic.Kind, matching: GlobPattern?)
-    /// How many listen to each channel; answered by ``AdministrativeAnswer/counts(_:)``.
+    /// The number of subscribers of each channel; answered by ``AdministrativeAnswer/counts(_:)``.
     case countListeners([Topic])
-    /// How many patterns somebody listens to; answered by ``AdministrativeAnswer/count(_:)``.
+    /// The number of patterns that have subscribers; answered by ``AdministrativeAnswer/count(_:)``.
     case countPatterns
     /// Who owns which keys; answered by ``AdministrativeAnswer/cluster(_:as:)``.
     case describeCluster(as: ClusterTopology.Form)
@@ -73,7 +73,7 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case describe(sections: [String], asReplica: Bool = false)
     /// The figures that clients of memcached ask for; answered by ``AdministrativeAnswer/settings(_:)``.
     case listStatistics
-    /// From now on count from zero in what is told of statistics; answered by ``AdministrativeAnswer/done``.
+    /// Reset the reported statistics to zero; answered by ``AdministrativeAnswer/done``.
     case resetStatistics
     /// Give settings other values, all or none; answered by ``AdministrativeAnswer/done``.
     case changeSettings([AdministrativeAnswer.Setting])
@@ -83,7 +83,7 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case endClients(ClientSelection)
     /// End the blocked command of a connection; answered by ``AdministrativeAnswer/count(_:)``.
     case unblockClient(id: Int64, Interruption)
-    /// Let all connections look whether they still have to wait; answered by ``AdministrativeAnswer/done``.
+    /// Make all paused connections check whether they still have to wait; answered by ``AdministrativeAnswer/done``.
     case resumeClients
     /// Begin a snapshot; answered by ``AdministrativeAnswer/begunSaving``.
     case saveSnapshot
@@ -91,7 +91,7 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case tellLatestSave
     /// How often the cluster reads the key of this name, from 0 to 255; answered by ``AdministrativeAnswer/count(_:)``.
     case tellFrequency([UInt8])
-    /// Follow what ``CommandSession/tracking`` says now; answered by ``AdministrativeAnswer/done``.
+    /// Apply the current settings of ``CommandSession/tracking``; answered by ``AdministrativeAnswer/done``.
     case changeTracking
     /// The settings whose names match any of the patterns; answered by ``AdministrativeAnswer/settings(_:)``.
     case listSettings(matching: [GlobPattern])
@@ -104,17 +104,16 @@ package enum AdministrativeAnswer: Hashable, Sendable {
     case counts([NamedCount])
     case cluster(ClusterTopology, as: ClusterTopology.Form)
     case done
-    /// The client is told nothing.
+    /// The client gets no reply.
     case silent
     case begunSaving
-    /// This node cannot forget everything: others hold the same entries.
+    /// This node cannot flush by itself, because other members hold the same entries; the session then flushes the cluster.
     case sharesEntries
     case text(String)
     case settings([Setting])
     /// The request was not carried out, or not everywhere.
     case failed(OperationFailure)
-    /// The request was not carried out, for a reason that is told in these words, of which the first is the kind of
-    /// the error.
+    /// The request was refused with this error message, whose first word is the kind of error.
     case refused(String)
 
     package struct NamedCount: Hashable, Sendable {

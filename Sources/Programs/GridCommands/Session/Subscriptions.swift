@@ -1,8 +1,8 @@
 package import GridReplication
 
-/// What a client can listen to.
+/// A channel, pattern or shard channel that a client can subscribe to.
 package struct Topic: Hashable, Sendable {
-    /// The raw value begins the names of its commands and messages.
+    /// The kind of subscription; the raw value is the prefix of its command and message names, as in `psubscribe` and `pmessage`.
     package enum Kind: String, Hashable, Sendable {
         case channel = ""
         /// Every channel whose name matches.
@@ -21,7 +21,7 @@ package struct Topic: Hashable, Sendable {
     }
 }
 
-/// A client begins to listen to something, or ends it.
+/// A client's subscribing to a topic, or unsubscribing from it.
 package struct SubscriptionChange: Hashable, Sendable {
     package let topic: Topic
     package let isListening: Bool
@@ -29,21 +29,21 @@ package struct SubscriptionChange: Hashable, Sendable {
     package init(topic: Topic, isListening: Bool) { (self.topic, self.isListening) = (topic, isListening) }
 }
 
-/// What one client listens to.
+/// The pub/sub subscriptions of one client.
 struct Subscriptions: Hashable, Sendable {
     private(set) var topics: Set<Topic> = []
     private(set) var shardChannelCount = 0
 
     var isEmpty: Bool { topics.isEmpty }
 
-    /// What a confirmation tells: shard channels are counted apart from the rest.
+    /// Returns the count for a subscribe or unsubscribe reply: of shard channels for that kind, otherwise of channels and patterns.
     func count(beside kind: Topic.Kind) -> Int {
         kind == .shardChannel ? shardChannelCount : topics.count - shardChannelCount
     }
 
     func topics(of kind: Topic.Kind) -> [Topic] { topics.filter { $0.kind == kind } }
 
-    /// Makes a change; returns whether it is one.
+    /// Subscribes or unsubscribes the client; returns `false` if it was already in that state.
     mutating func apply(_ change: SubscriptionChange) -> Bool {
         guard change.isListening ? topics.insert(change.topic).inserted : topics.remove(change.topic) != nil
         else {
@@ -53,7 +53,7 @@ struct Subscriptions: Hashable, Sendable {
         return true
     }
 
-    /// Ends everything; returns what that changes.
+    /// Unsubscribes the client from all topics; returns one change for each.
     mutating func removeAll() -> [SubscriptionChange] {
         defer { self = Subscriptions() }
         return topics.map { SubscriptionChange(topic: $0, isListening: false) }

@@ -1,6 +1,6 @@
 private import Synchronization
 
-/// Who wants to see every command of a node's clients: mostly nobody does, and a command then pays for one look.
+/// Flags for the features that must see every client command of a node; usually none is set, and a check costs one atomic load.
 final class Supervision: Sendable {
     enum Reason: UInt8 {
         case monitor

@@ -11,12 +11,12 @@ package struct TimeSlice {
     /// When the session was last asked to go on, and how many commands it had taken by then.
     private var beginning = (time: WallTime?.none, commandCount: UInt64(0))
 
-    /// Without a `clock` it never ends.
+    /// Creates a time slice, which never ends if there is no `clock`.
     package init(clock: (() -> WallTime)? = nil) { self.clock = clock }
 
     package mutating func renew() { (isOver, beginning.time) = (false, nil) }
 
-    /// The first requests of a slice are always taken, and cost no look at the clock.
+    /// Returns whether the session may take more requests; the first ones of a slice are always taken, without reading the clock.
     @inline(__always)
     mutating func hasTime(afterCommands commandCount: UInt64, since now: WallTime) -> Bool {
         if beginning.time != now {
@@ -35,6 +35,6 @@ package struct TimeSlice {
         return isOver
     }
 
-    /// The session has nothing left to take.
+    /// Notes that the session has no requests left, so that the next ones begin a new slice.
     mutating func rest() { beginning.time = nil }
 }

@@ -1,10 +1,10 @@
 private import GridCollections
 
-/// That a client has to forget keys which it keeps in its own memory.
+/// An invalidation message, which tells a tracking client to drop keys from its client-side cache.
 package struct Invalidation: Hashable, Sendable {
-    /// `nil` stands for all.
+    /// The invalidated keys; `nil` stands for all keys.
     let keys: [[UInt8]]?
-    /// The user of another connection that has asked that this one be told, if it is for that one.
+    /// The user of the tracking connection, if that connection has redirected the invalidation to this one (`REDIRECT`).
     var redirectingUser: String?
 
     package init(of keys: [[UInt8]]?, redirectingUser: String? = nil) {
@@ -13,9 +13,9 @@ package struct Invalidation: Hashable, Sendable {
     }
 }
 
-/// The way to each connection of a node, by its number; from any thread.
+/// Maps each connection ID of a node to the receiver of its invalidations; any thread may use it.
 package final class TrackerDirectory: Sendable {
-    /// Is called on any thread; it must be brief and must not call the store.
+    /// A callback that is called on any thread; it must be brief and must not call the store.
     package typealias Receiver = @Sendable (Invalidation) -> Void
 
     private let receivers = Locked<[Int64: Receiver]>([:])

@@ -1,7 +1,7 @@
 package import GridDeterminism
 import GridIdentity
 
-/// Which of the keys that a client reads it keeps in its own memory, so that it has to be told when they change.
+/// The `CLIENT TRACKING` settings of a connection, which decide for which keys the client gets invalidations.
 ///
 /// Source: redis.io, "Client-side caching in Redis".
 package struct Tracking: Hashable, Sendable {
@@ -11,20 +11,20 @@ package struct Tracking: Hashable, Sendable {
         case optIn = "optin"
         /// All but what is read right after `CLIENT CACHING NO`.
         case optOut = "optout"
-        /// All that begin with one of some prefixes, whoever reads them.
+        /// All keys that begin with one of the ``prefixes``, whether or not the client has read them.
         case broadcast = "bcast"
     }
 
-    /// For which command the client has made the exception of its mode, with `CLIENT CACHING`.
+    /// The command to which a `CLIENT CACHING` override applies.
     enum Exception: Hashable, Sendable {
         case next, current
     }
 
-    /// `nil` when the client keeps nothing.
+    /// `nil` while tracking is off.
     var mode: Mode?
-    /// Those of a broadcast, which has at least the empty one.
+    /// The prefixes in broadcast mode; just the empty prefix if the client named none.
     package internal(set) var prefixes: [[UInt8]] = []
-    /// The number of the connection that is told in place of this one.
+    /// The ID of the connection that receives the invalidations instead of this one.
     var redirection: Int64?
     /// Whether the client asked not to be told of its own changes.
     package internal(set) var excludesOwnChanges = false
@@ -32,13 +32,13 @@ package struct Tracking: Hashable, Sendable {
 
     package var isOn: Bool { mode != nil }
 
-    /// Notes a command that is not queued; as in Redis, an exception outlasts `CLIENT` and covers a whole transaction.
+    /// Notes the start of a command that is not queued; as in Redis, an override outlasts `CLIENT` and covers a whole transaction.
     mutating func noteBeginning(of request: RESPRequest) {
         guard exception == .next else { return exception = nil }
         if !request.isKeyword("CLIENT", at: 0), !request.isKeyword("MULTI", at: 0) { exception = .current }
     }
 
-    /// Whether the client keeps what the current command reads.
+    /// Whether the client caches what the current command reads.
     fileprivate var coversReads: Bool {
         switch mode {
         case nil, .broadcast: false
@@ -48,7 +48,7 @@ package struct Tracking: Hashable, Sendable {
         }
     }
 
-    /// Which connection is told: 0 for this one, −1 when the client keeps nothing.
+    /// The reply to `CLIENT GETREDIR`: the ID of the redirection target, 0 without one, or −1 while tracking is off.
     var toldConnection: Int64 { mode == nil ? -1 : redirection ?? 0 }
 
     /// The words of `CLIENT TRACKINGINFO`.
@@ -84,7 +84,7 @@ extension ClientState {
         return command.keys.indices(in: request).map { keySpace.name(of: request.bytes(at: $0)) }
     }
 
-    /// Has the keys tracked that `requests` read, before `outcome` reads them.
+    /// Wraps `outcome` so that the keys which `requests` read are tracked before they are read.
     func trackingReads(of requests: [RESPRequest], before outcome: CommandOutcome) -> CommandOutcome {
         guard tracksReads else { return outcome }
         let keys = requests.flatMap { namesRead(by: $0) }.map { TrackedKey(name: $0) }
@@ -92,21 +92,21 @@ extension ClientState {
     }
 }
 
-/// What clients are told of the keys that they keep.
+/// The delivery of invalidations to tracking clients.
 extension CommandSession {
     package var tracking: Tracking { client.tracking }
 
-    /// Tells the client that keys have changed which it keeps.
+    /// Sends the client an invalidation.
     ///
-    /// What it hears while a command is carried out comes after the reply, which may be older than the change.
+    /// An invalidation that arrives during a command is sent after the reply, because the reply may predate the change.
     package mutating func push(_ invalidation: Invalidation) {
-        // Nobody may fill the connections of other users.
+        // A client may redirect only to connections of its own user, so that it cannot flood those of other users.
         guard invalidation.redirectingUser.map({ $0 == client.user?.name }) ?? true else { return }
         heldPushes.hold(invalidation)
         if !isWithinCommand, !client.reply.isMuted { writeInvalidations() }
     }
 
-    /// Writes what waited for the end of a command.
+    /// Writes the invalidations that were held back until the end of a command.
     mutating func writeInvalidations() { client.receive(heldPushes.takeInvalidations()) }
 }
 
@@ -117,9 +117,9 @@ extension ClientState {
         }
     }
 
-    /// Tells of keys that this connection tracks, here or where it has asked for that.
+    /// Delivers an invalidation of keys that this connection tracks, to the connection itself or to its redirection target.
     fileprivate mutating func hear(_ invalidation: Invalidation) {
-        // A prefix may cover keys whose names are not for this user.
+        // A broadcast prefix may cover keys whose names this user must not see.
         var told = Invalidation(of: invalidation.keys?.filter { user?.mayUse(key: $0) ?? false })
         guard tracking.mode != nil, told.keys != [] else { return }
         guard let target = tracking.redirection else { return write(told) }
@@ -133,7 +133,7 @@ extension ClientState {
         }
     }
 
-    /// In version 2 of the protocol it is a message, which only a connection that listens can tell from a reply.
+    /// Writes an invalidation; RESP2 sends it as a pub/sub message, which only a subscribed connection can tell from a reply.
     fileprivate mutating func write(_ invalidation: Invalidation) {
         guard reply.version == .three || invalidation.redirectingUser != nil && isListeningOnly else {
             return

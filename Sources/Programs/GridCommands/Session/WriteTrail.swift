@@ -12,17 +12,17 @@ package struct WriteTrail: Sendable {
     /// The writes that one member has made.
     package struct Writes: Hashable, Sendable {
         fileprivate var source: ReplicaQuestion.Source
-        /// Tells these writes from the same with later ones.
+        /// The timestamp of the latest write, which reveals whether the member has made more writes since this value was copied.
         fileprivate var latest: HybridTimestamp
         /// The fingerprint of the placement for which the source's count holds.
         fileprivate var placement: UInt64?
         /// The ``GridNode/Ownership/crashCount`` of that placement.
         fileprivate var crashCount = 0
-        /// Up to which crash count a copy is certain to be left; 0 while no replica is confirmed.
+        /// The highest crash count at which a copy is certain to survive; 0 while no replica is confirmed.
         fileprivate var toleratedCrashCount = 0
         fileprivate var report = Report.none
 
-        /// What to ask about them.
+        /// Returns these writes as a source for a ``ReplicaQuestion``.
         package func source(under ownership: Ownership) -> ReplicaQuestion.Source {
             var source = source
             if toleratedCrashCount > 0 {
@@ -32,14 +32,14 @@ package struct WriteTrail: Sendable {
         }
     }
 
-    /// What the last `WAIT` has told of some writes.
+    /// What the last `WAIT` reported about some writes.
     fileprivate enum Report: Hashable, Sendable {
-        /// It came before the latest of them.
+        /// No `WAIT` has covered the latest of the writes.
         case none
         case timedOut
-        /// It got the count that it wanted, while further replicas were on their way.
+        /// The `WAIT` reached the requested count while replication to further owners was still in flight.
         case reached
-        /// Nothing was on its way any more.
+        /// No replication was in flight any more, so waiting longer would not raise the count.
         case final
     }
 
@@ -50,19 +50,19 @@ package struct WriteTrail: Sendable {
     package internal(set) var includesDirectWrites = false
 
     private var writes: [Writes] = []
-    /// As of the last `WAIT`, or of the beginning of the connection.
+    /// The node's clock, its count of accepted writes and the command number at the last `WAIT`, or at the start of the connection.
     private var previous: (stamp: HybridTimestamp, acceptedCount: UInt64, commandNumber: UInt64)
 
     init(at replica: Replica?) {
         previous = (replica?.clock.latest ?? .zero, replica?.statistics.acceptedWriteCount ?? 0, 0)
     }
 
-    /// The writes about which nobody has asked, or only before the crash count had reached this one.
+    /// Returns the writes whose replicas have never been counted, or only before the crash count reached `crashCount`.
     package func unconfirmed(atCrashCount crashCount: Int) -> [Writes] {
         writes.filter { $0.placement == nil || $0.crashCount < crashCount }
     }
 
-    /// So many replicas hold those writes under that placement; it does not count if the member has made more since.
+    /// Records that `count` replicas hold these writes under `ownership`, unless the member has made more writes since.
     package mutating func confirm(_ confirmed: Writes, count: Int, under ownership: Ownership) {
         if let index = writes.firstIndex(of: confirmed) { writes[index].confirm(count, under: ownership) }
     }
@@ -92,7 +92,7 @@ package struct WriteTrail: Sendable {
         }
         previous = (replica.clock.latest, acceptedCount, number)
         if writes.contains(where: { $0.report == .none }) {
-            // What is lost for good has been reported. It must not keep the client from confirming its later writes.
+            // Drop reported writes that are final or whose member is gone, so that lost ones do not block confirming later writes.
             let members = ownership.table.members.map { OriginTag(of: $0.id) }
             writes.removeAll {
                 $0.report == .final || $0.report != .none && !members.contains($0.source.origin)
@@ -102,7 +102,7 @@ package struct WriteTrail: Sendable {
         return writes.map { $0.source(under: ownership) }
     }
 
-    /// The sources have answered a `WAIT` that began under that placement.
+    /// Records the result of a `WAIT` that began under `ownership`.
     mutating func endWait(for wantedCount: Int, with result: ReplicaCount, under ownership: Ownership) {
         for index in writes.indices {
             writes[index].confirm(result.count, under: ownership)
@@ -113,7 +113,7 @@ package struct WriteTrail: Sendable {
 
     @inline(__always)
     private mutating func note(_ stamp: HybridTimestamp, by origin: OriginTag) {
-        // Mostly the write only adds to others that nobody has asked about.
+        // In the common case the write only extends a run of writes whose replicas have not been counted yet.
         for index in writes.indices where writes[index].source.origin.rawValue == origin.rawValue {
             guard writes[index].placement == nil, writes[index].source.since.packed < stamp.packed else {
                 break
@@ -147,7 +147,7 @@ package struct WriteTrail: Sendable {
 }
 
 extension WriteTrail.Writes {
-    /// A count under another placement is forgotten, because the owners may have changed.
+    /// Records a replica count; an earlier count under another placement is discarded, because the owners may have changed.
     fileprivate mutating func confirm(_ count: Int, under ownership: Ownership) {
         let placement = ownership.ordering.fingerprint
         source.confirmedCount = max(count, self.placement == placement ? source.confirmedCount : 0)

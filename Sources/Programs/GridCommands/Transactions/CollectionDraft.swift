@@ -3,21 +3,21 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// What the commands of a ``OptimisticTransaction`` make of one collection.
+/// The uncommitted changes of an ``OptimisticTransaction`` to one collection.
 ///
-/// A small one is copied. A large one stays at its primary, which is asked to try each operation after the changes so far; so a script
-/// costs by what it does. Only one with many operations fetches all of it.
+/// A small collection is copied. A large one stays at its primary, which runs a *trial* of each operation: it applies the earlier
+/// changes and the operation, and undoes them. So cost follows the operations, not the size. After many trials the draft fetches a copy.
 struct CollectionDraft: Sendable {
-    /// From so many trials on, one copy costs less than further round trips.
+    /// After this many trials, fetching a copy costs less than further round trips.
     ///
-    /// At the primary there are none, but each trial repeats the changes before it: the limit there is the root of twice the size.
+    /// A run at the primary has no round trips, but each trial replays the earlier changes, so its limit is √(2 × size).
     private static var maximumTrialCount: Int { 16 }
 
     let kind: CollectionKind
-    /// Where the collection lies while there is no copy.
+    /// The key and version of the collection at its primary; `nil` for a new collection.
     private let source: (key: [UInt8], version: Version, now: WallTime)?
     private var copy: CollectionCopy?
-    /// Whether it takes the place of what the key held; otherwise its effects are added to that.
+    /// Whether the draft replaces the key's value; otherwise its effects are applied to that value.
     private(set) var isReplacement: Bool
     private var effects: [UInt8] = []
     private var trialCount = 0
@@ -31,7 +31,7 @@ struct CollectionDraft: Sendable {
         self.isReplacement = isReplacement
     }
 
-    /// The collection that was read under `key`, with the flat form if that came along.
+    /// Creates a draft of the collection that was read under `key`; `flat` is its serialized form, if the read returned that.
     init(_ kind: CollectionKind, flat: [UInt8], of key: [UInt8], _ version: Version, at now: WallTime) {
         self.kind = kind
         source = (key, version, now)
@@ -62,7 +62,7 @@ struct CollectionDraft: Sendable {
         return (result, !made.isEmpty)
     }
 
-    /// `nil` when the primary has to be asked first.
+    /// Returns the serialized collection, or `nil` if it has to be fetched from the primary first.
     mutating func flatForm(knowing findings: inout OptimisticTransactionResults) -> [UInt8]? {
         copy != nil || fetchCopy(knowing: &findings) ? copy?.flatForm : nil
     }
@@ -70,7 +70,7 @@ struct CollectionDraft: Sendable {
     /// Makes the draft independent of what the key holds, if it is a copy.
     mutating func detach() { if copy != nil { isReplacement = true } }
 
-    /// What makes the key hold the draft.
+    /// The operation that commits the draft to its key.
     var operation: CollectionOperation {
         CollectionOperation(isReplacement ? .replace : .apply, of: kind).appending(
             isReplacement ? copy?.flatForm ?? [] : effects)

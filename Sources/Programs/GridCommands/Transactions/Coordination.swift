@@ -2,9 +2,9 @@ import GridIdentity
 import GridNode
 import GridReplication
 
-/// Has a transaction carried out whatever its slots: by the one primary that decides all keys, or else under locks at several.
+/// Executes a transaction on any slots: at a single primary if that has all the keys, otherwise under key locks at several.
 struct Coordination: Sendable {
-    /// Goes on with what came of each step, or with `nil` when a requirement did not hold.
+    /// Continues with the answer to each step, or with `nil` if a requirement did not hold.
     typealias Continuation =
         @Sendable (_ steps: [CacheAnswer]?, _ client: inout ClientState) throws(CommandError) ->
         CommandOutcome
@@ -31,7 +31,7 @@ struct Coordination: Sendable {
                 concern: client.writeConcern), then: continuation)
     }
 
-    /// With `isAbandoned` nothing is done but releasing the locks that its holder has.
+    /// Executes a cross-slot transaction; with `isAbandoned`, only releases the locks of its holder.
     ///
     /// - Precondition: it has keys.
     static func carryOut(
@@ -62,7 +62,7 @@ struct Coordination: Sendable {
 }
 
 extension CommandError {
-    /// No library knows the first word, so none tries again by itself.
+    /// The error for a partly applied transaction; no client library knows `TIMEOUT`, so none retries automatically.
     fileprivate static func torn(by failure: OperationFailure?) -> CommandError {
         let cause =
             failure.map {
@@ -82,14 +82,14 @@ extension ClientState {
         canDecideTogether(keys) || keys.count <= SlotTransaction.maximumStepCount && canLockKeys
     }
 
-    /// Whether every member takes part in a ``CrossSlotTransaction``.
+    /// Whether every member supports the key locks of a ``CrossSlotTransaction``.
     var canLockKeys: Bool { facilities.replica?.collections.isOpen == true }
 }
 
 extension SlotTransaction {
-    /// Transactions of one slot each, in which these keys are read if these requirements hold; with `only` the keys are only named.
+    /// Returns single-slot transactions that read `keys` if `requirements` hold; with `locking`, the steps only name the keys.
     ///
-    /// - Precondition: the key of each requirement is among them.
+    /// - Precondition: the key of each requirement is among `keys`.
     static func reads(of keys: [[UInt8]], requiring requirements: [Requirement], only locking: Locking? = nil)
         -> [SlotTransaction]
     {

@@ -10,7 +10,7 @@ struct EntryCopy: Sendable {
     let original: Version?
     private let originalExpiry: WallTime?
     private let wasLabelled: Bool
-    /// What the commands made of it; of a collection that they have worked on, the elements are in the ``draft``.
+    /// The entry after the commands so far; the elements of a collection that they have used are in the ``draft``.
     var current: FoundEntry?
     var draft: CollectionDraft? {
         get { drafts.first }
@@ -20,7 +20,7 @@ struct EntryCopy: Sendable {
             yield &draft
         }
     }
-    /// One at most; a draft is large, and most copies have none.
+    /// Holds at most one draft, in an array because a draft is large and most copies have none.
     private var drafts: [CollectionDraft] = []
     var isUsed = false
     /// Whether a command depended on the original.
@@ -71,7 +71,7 @@ struct EntryCopy: Sendable {
         }
     }
 
-    /// Has a collection stored whole if it outlives an original that expires by `time`: changes alone would find nothing to apply to.
+    /// Makes the commit store the whole collection if it outlives an original that expires by `time`, leaving nothing to apply changes to.
     mutating func detach(ofKey key: [UInt8], ifOriginalExpiresBy time: WallTime, at now: WallTime) {
         guard let originalExpiry, originalExpiry <= time, let current, let kind = current.kind,
             current.expiry.map({ $0 > originalExpiry }) ?? true
@@ -80,14 +80,14 @@ struct EntryCopy: Sendable {
         draft?.detach()
     }
 
-    /// The update that makes the original what the copy is now.
+    /// Returns the update that commits this copy, or `nil` if it is unchanged.
     func change(ofKey key: [UInt8]) -> EntryUpdate? {
         guard isChanged else { return nil }
         let expiry: EntryUpdate.ExpiryChange = current?.expiry.map { .at($0) } ?? .never
         if !drafts.isEmpty, let draft, current != nil || !draft.isReplacement {
             return EntryUpdate(key: key, draft.operation, expiry: expiry)
         }
-        // Also without an original, because a load of the key may be under way.
+        // Send the delete even if there was no original, because a loader may be loading the key.
         guard let current else {
             return EntryUpdate(key: key, condition: original == nil ? .ifPresent : .always, value: .delete)
         }

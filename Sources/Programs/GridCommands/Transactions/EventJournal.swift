@@ -7,7 +7,7 @@ import GridReplication
 struct EventJournal: Sendable {
     private(set) var events: [KeyEvent] = []
     private var byteCount = 0
-    /// Those of the current command, and where its events begin.
+    /// The special event names of the current command, and the index of its first event.
     private var names: KeyEventNames?
     private var start = 0
 
@@ -20,7 +20,7 @@ struct EventJournal: Sendable {
 
     /// Notes an update that has changed its key.
     mutating func note(_ update: EntryUpdate, _ result: UpdateResult, at now: WallTime) {
-        // More would not be published.
+        // Events beyond this limit would be dropped anyway.
         guard byteCount < KeyEvents.maximumByteCount else { return }
         let new = KeyEvent.all(of: update, result, at: now, as: names)
         byteCount += new.count * (update.key.count + MemoryLayout<KeyEvent>.stride)

@@ -3,11 +3,11 @@ import GridNode
 import GridReplication
 import GridStore
 
-/// Commands that seem to be carried out at one moment, although what they do depends on what they find.
+/// Commands that take effect atomically, although what they do depends on what they read.
 ///
-/// They are carried out on copies of the entries; then the primaries of the keys make their changes together, if the entries
-/// that they looked at are still the same. Otherwise everything begins again, and after a few such conflicts with the keys locked from
-/// the start. A key that nobody has announced is found out when a command wants it, and the commands then run again.
+/// The commands run on copies of the entries. The primaries then commit the changes together, if the entries that were read are
+/// unchanged. Otherwise the transaction restarts, and after a few such conflicts it locks the keys before it reads them. An undeclared
+/// key is discovered when a command uses it; the key is then fetched, and the commands run again.
 ///
 /// A script whose keys are in one slot is sent to their primary instead, and runs there once.
 ///
@@ -15,45 +15,45 @@ import GridStore
 struct OptimisticTransaction: Sendable {
     typealias Performance = @Sendable (inout Workspace, inout ClientState) throws(CommandError) -> Void
     private typealias Ending = @Sendable (inout ClientState) throws(CommandError) -> CommandOutcome
-    /// The same after a commit, with what came of its steps.
+    /// Like ``Ending``, but called after a commit with the answers to its steps.
     private typealias Conclusion =
         @Sendable (_ results: [CacheAnswer], inout ClientState) throws(CommandError) -> CommandOutcome
 
-    /// What a run leaves for the time when its changes are made.
+    /// The output of a run, which is delivered once its changes are committed.
     private struct Result: Sendable {
         let replies: RESPWriter
         let messages: [ChannelMessage]
         let tracking: ReadTracking?
     }
 
-    /// How often others may change the entries in between before the client is told to come back later.
+    /// The number of conflicts with other writers after which the client gets `BUSY`.
     private static let maximumConflictCount = 100
     /// After so many conflicts the keys are locked before they are read.
     private static let optimisticConflictCount = 2
     private static let maximumKeyCount = CrossSlotTransaction.maximumKeyCount
-    /// A conflict counts once more for each so many keys.
+    /// Each conflict counts one extra time for every this many keys, so that large transactions fail sooner.
     private static let keyCountPerConflict = 4_096
 
     /// The keys of which copies are needed, as far as they are known.
     private(set) var keys: [[UInt8]]
-    /// Carries out the commands and writes their replies, and changes nothing else of the client; called again when everything begins again.
+    /// Runs the commands and writes their replies; it must change no other client state, because each retry calls it again.
     let perform: Performance
     /// What the command waits for if it writes no reply.
     var withoutReply: Blocking?
-    /// The script that all of it is, if it is one, and whether its primary has declined to run it.
+    /// The script, if the transaction is exactly one script, and whether its primary has declined to run it.
     private let script: ScriptRequest?
     private var isDeclined = false
-    /// What `WATCH` has found; when any of it has changed, the reply is a null array.
+    /// The versions that `WATCH` read; if any has changed, the reply is a null array.
     private let watched: [SlotTransaction.Requirement]
     /// What was read of the keys, in their order.
     private var entries: [CacheAnswer] = []
-    /// Whether they were all read at one moment.
+    /// Whether all entries were read atomically.
     private var isSnapshot = true
     private var findings = OptimisticTransactionResults()
-    /// What `TIME` told an interrupted run; the next one has to take the same course.
+    /// The time that `TIME` returned in an interrupted run; the next run reuses it so that it behaves the same.
     private var microseconds: UInt64?
     private var conflictCount = 0
-    /// Names the locks on the keys, if they are locked.
+    /// The ID under which the keys are locked; `nil` if the transaction takes no locks before it reads.
     private var holder: UInt64?
 
     init(
@@ -72,7 +72,7 @@ struct OptimisticTransaction: Sendable {
         self.perform = perform
     }
 
-    /// Has the steps of one command carried out at once; while older members prevent that, one after the other.
+    /// Runs the steps of one command atomically, or one after the other while members of an older release prevent that.
     static func ofOneCommand(
         _ keys: [[UInt8]], _ client: inout ClientState,
         _ steps: @escaping @Sendable (ClientState) -> CommandOutcome
@@ -84,7 +84,7 @@ struct OptimisticTransaction: Sendable {
             })
     }
 
-    /// Whether a read and a conditional update do, which cost less than transactions.
+    /// Whether a plain read and a conditional update suffice, which cost less than a transaction.
     private var isOfOneKey: Bool { keys.count == 1 && watched.isEmpty && holder == nil }
 
     // MARK: Reading
@@ -100,7 +100,7 @@ struct OptimisticTransaction: Sendable {
         return try readCopies(&client)
     }
 
-    /// Has the primary run the script; `nil` when it cannot be asked.
+    /// Sends the script to its primary; returns `nil` if there is no script, or it must run at this node.
     private func forward(_ client: inout ClientState) -> CommandOutcome? {
         guard holder == nil, !isDeclined, let script, let concern = script.concern(on: keys, for: client)
         else { return nil }
@@ -115,7 +115,7 @@ struct OptimisticTransaction: Sendable {
         }
     }
 
-    /// The same from its beginning, after the primary has declined the script.
+    /// A restarted copy of the transaction that runs at this node, because the primary has declined the script.
     var declined: OptimisticTransaction {
         var next = restarted
         next.isDeclined = true
@@ -204,7 +204,7 @@ struct OptimisticTransaction: Sendable {
         swap(&client.reply, &replies)
         client.transactionEvents = workspace.events?.events ?? []
         guard !workspace.isInterrupted else {
-            // The next run has to leave the same to chance.
+            // Restore the random generator, so that the next run makes the same random choices.
             swap(&client.random, &random)
             var next = self
             (next.entries, next.microseconds) = (entries, time)
@@ -229,7 +229,7 @@ struct OptimisticTransaction: Sendable {
         return try commit(steps, requiring: workspace.requirements(watching: watched), &client, then: ending)
     }
 
-    /// Gets what a run has stopped for, and runs again.
+    /// Fetches the keys or the answer that interrupted a run, and runs the commands again.
     private func learn(
         _ missingKeys: [[UInt8]], _ question: OptimisticTransactionResults.Question?,
         _ client: inout ClientState
@@ -248,7 +248,7 @@ struct OptimisticTransaction: Sendable {
                 return try next.carryOut(&client)
             }
         case .operation, nil:
-            // Locks are taken all at once, or holders could wait for each other.
+            // Release the locks before adding keys: transactions that took locks piecemeal could deadlock.
             return try unlock(&client) { client throws(CommandError) in
                 var next = self
                 next.keys += missingKeys
@@ -257,7 +257,7 @@ struct OptimisticTransaction: Sendable {
         }
     }
 
-    /// Gets a page of keys and so many more: a script that has come back for another would otherwise run once for each.
+    /// Fetches a page of keys and up to `pageCount` more, because a script that pages through keys would otherwise rerun for each page.
     private func list(_ clusterQuery: ClusterQuery, readingAhead pageCount: Int) -> CommandOutcome {
         .clusterQuery(clusterQuery) { found, client throws(CommandError) in
             var next = self
@@ -308,7 +308,7 @@ struct OptimisticTransaction: Sendable {
         _ client: inout ClientState,
         then ending: @escaping Conclusion
     ) throws(CommandError) -> CommandOutcome {
-        // An owner would leave out the one value that is too long, and make the other changes.
+        // Check the lengths first, because a primary would skip a value that is too long and still make the other changes.
         for case .update(let update) in steps { try checkLength(of: update, client) }
         let continuation: Coordination.Continuation = { results, client throws(CommandError) in
             guard let results else { return try beginAgain(&client) }
@@ -326,7 +326,7 @@ struct OptimisticTransaction: Sendable {
             return Coordination.carryOut(
                 SlotTransaction(requiring: requirements, steps: steps), for: client, then: continuation)
         }
-        // Reads that all still hold, with no key locked, were all current when the last of them was made.
+        // Nothing to write: if all versions are unchanged and no key is locked, the reads were all current at the time of the last one.
         guard !requirements.isEmpty else { return try ending([], &client) }
         let checks = SlotTransaction.reads(
             of: requirements.map(\.key), requiring: requirements, only: .init(.check, holder: 0))
@@ -335,7 +335,7 @@ struct OptimisticTransaction: Sendable {
         }
     }
 
-    /// Requires that no change has failed.
+    /// Throws the error of a failed change, if there is one.
     static func check(_ results: [CacheAnswer]) throws(CommandError) {
         for result in results {
             switch result {
@@ -368,7 +368,7 @@ struct OptimisticTransaction: Sendable {
         }
     }
 
-    /// The same without what it has found.
+    /// A copy of the transaction without the entries and answers that it has fetched.
     private var restarted: OptimisticTransaction {
         var next = self
         (next.entries, next.isSnapshot, next.findings, next.microseconds) = (
@@ -386,7 +386,7 @@ struct OptimisticTransaction: Sendable {
                 "BUSY others changed the keys \(next.conflictCount) times meanwhile; nothing was done, try again later"
             )
         }
-        // Writes of concern `local` pass locks, so on a single node only the comparison keeps scripts atomic beside them.
+        // Writes of concern `local` bypass locks, so on a single node only the version check keeps a script atomic against them.
         if holder == nil, next.conflictCount >= Self.optimisticConflictCount,
             let replica = client.facilities.replica, replica.collections.isOpen,
             !replica.slots.isAlone || client.writeConcern != .local

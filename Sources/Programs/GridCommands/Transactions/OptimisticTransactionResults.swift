@@ -2,7 +2,7 @@ import GridNode
 import GridReplication
 import GridStore
 
-/// What a ``OptimisticTransaction`` has asked the cluster beside its entries, and the question at which its latest run has stopped.
+/// The answers that an ``OptimisticTransaction`` has fetched besides its entries, and the question that interrupted its latest run.
 ///
 /// A run cannot wait for an answer. It stops, and the next run, which takes the same course, finds the answer here.
 struct OptimisticTransactionResults: Sendable {
@@ -14,7 +14,7 @@ struct OptimisticTransactionResults: Sendable {
 
     /// A reader that is lent for one run.
     private struct Loan: @unchecked Sendable {
-        // `@unchecked Sendable`: it is used by the thread that lends it, and the loan traps if it is kept beyond that call.
+        // `@unchecked Sendable`: only the thread that calls `lend` uses the reader, and `withoutActuallyEscaping` traps if it escapes.
         let read: ScriptRunner.CollectionReader
     }
 
@@ -22,10 +22,10 @@ struct OptimisticTransactionResults: Sendable {
     private(set) var question: Question?
     private var results: [EntryUpdate: CollectionResult] = [:]
     private var clusterQueries: [ClusterQuery: ClusterQueryResults] = [:]
-    /// How many keys the surveys have listed.
+    /// How many keys the cluster queries have listed.
     private(set) var listedKeyCount = 0
 
-    /// Lends `body` the findings of a run at the primary, which gets its answers about collections at once.
+    /// Calls `body` with results for a run at the primary, where `reader` answers collection reads immediately.
     static func lend<Result>(
         _ reader: ScriptRunner.CollectionReader, to body: (OptimisticTransactionResults) -> Result
     )
@@ -44,14 +44,14 @@ struct OptimisticTransactionResults: Sendable {
 
     func knows(_ operation: EntryUpdate) -> Bool { results[operation] != nil }
 
-    /// Notes the question if its answer is not known.
+    /// Returns the result of a collection read; if it is unknown, records the read as the ``question`` and returns `nil`.
     mutating func result(of operation: EntryUpdate) -> CollectionResult? {
         if let result = loan?.read(operation) ?? results[operation] { return result }
         question = question ?? .operation(operation)
         return nil
     }
 
-    /// The same for a survey.
+    /// Returns the results of a cluster query; if they are unknown, records the query as the ``question`` and returns `nil`.
     mutating func findings(of clusterQuery: ClusterQuery) -> ClusterQueryResults? {
         if let findings = clusterQueries[clusterQuery] { return findings }
         question = question ?? .clusterQuery(clusterQuery)

@@ -23,7 +23,7 @@ struct ReadJournal: Sendable {
 
     /// Notes the end of a script that began at `formerReadCount`.
     ///
-    /// Redis up to 7.0 takes any read of a script for one of all its declared keys, and clients may rely on that.
+    /// Redis up to 7.0 treats any read in a script as a read of all its declared keys, and clients may rely on that.
     mutating func noteEndOfScript(declaring names: [[UInt8]], since formerReadCount: Int) {
         guard readCount > formerReadCount else { return }
         trackedNames.formUnion(names.filter { !changedSinceLastRead.contains($0) })

@@ -13,7 +13,7 @@ struct ReadTracking: Sendable {
     /// The keys that the client has changed after it had read them.
     private let overwritten: [[UInt8]]
 
-    /// `nil` when there is nothing to do.
+    /// Returns `nil` if the client does not track keys, or the commands read none.
     init?(after workspace: borrowing Workspace) {
         guard let reads = workspace.reads, reads.readCount > 0 else { return nil }
         let entries = workspace.entries(of: reads.trackedNames)

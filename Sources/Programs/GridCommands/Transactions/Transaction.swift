@@ -1,17 +1,17 @@
 import GridReplication
 import GridVersioning
 
-/// What a client has said since `WATCH` and `MULTI`.
+/// The watched keys and queued commands of a client's `MULTI` transaction.
 ///
-/// The commands are carried out together unless one is about more than entries; see ``TransactionForm``. Otherwise they are carried
-/// out in order, one after the other, and other clients can see some of them done. A watched key is then compared by its version when
-/// they begin. The first change is also made on the condition that its key, if it is watched, still has that version: an owner
-/// decides that, so of several clients that read, compute and write one key, one succeeds.
+/// The commands run atomically unless ``TransactionForm`` is `separate`. In that case they run one after the other, and other clients
+/// can see intermediate states. The versions of the watched keys are then checked before the first command. The first write is also
+/// conditional on the version of its key, if that is watched. An owner checks the condition, so if several clients read, modify and
+/// write one key, only one of them succeeds.
 struct Transaction: Sendable {
     private enum Phase {
         case watching
         case queueing
-        /// Nothing was changed yet, so everything can still be given up.
+        /// The commands are executing but have changed nothing yet, so the transaction can still be aborted.
         case undecided
         case executing
     }
@@ -20,7 +20,7 @@ struct Transaction: Sendable {
     /// The index in ``watchedKeys`` at which each key first appears.
     private var watchedIndices: [[UInt8]: Int] = [:]
     private var phase = Phase.watching
-    /// Whether a command was refused that the client meant to be a part of it.
+    /// Whether a command was rejected while queueing, so that `EXEC` must fail with `EXECABORT`.
     private(set) var isSpoilt = false
     private(set) var queue: [RESPRequest] = []
     private(set) var queuedByteCount = 0
@@ -90,7 +90,7 @@ struct Transaction: Sendable {
         return .update(update, concern: concern)
     }
 
-    /// Whether the answer says that somebody else has changed the watched key.
+    /// Whether the answer to the conditional first write shows that another client has changed the watched key.
     mutating func isConflict(_ answer: CacheAnswer) -> Bool {
         guard isConditional else { return false }
         isConditional = false
@@ -98,6 +98,6 @@ struct Transaction: Sendable {
         return !result.isApplied && result.edit == nil
     }
 
-    /// Several changes at once depend on nothing.
+    /// Ends the phase in which the transaction can be aborted, without making a write conditional.
     mutating func decide() { if isUndecided { phase = .executing } }
 }

@@ -3,11 +3,11 @@ import GridReplication
 
 /// In which way a transaction can be carried out.
 enum TransactionForm: Sendable {
-    /// Its commands are steps that an owner takes together, whatever it finds.
+    /// The commands are fixed steps that do not depend on what they read, and are executed atomically.
     case steps(TransactionPlan)
     /// What some of its commands do depends on what they find; see ``OptimisticTransaction``.
     case optimisticTransaction(of: [[UInt8]])
-    /// One command after the other: older members prevent a transaction over several primaries, or a command is about more than entries.
+    /// The commands run one after the other, because older members prevent a cross-slot transaction or a command does more than use entries.
     case separate
 
     init(_ transaction: Transaction, _ client: ClientState) {
@@ -21,7 +21,7 @@ enum TransactionForm: Sendable {
             keys += command.keys.indices(in: request).map { client.keySpace.name(of: request.bytes(at: $0)) }
         }
         let allKeys = keys + transaction.watchedKeys.map(\.key)
-        // Steps name a key each time; copies are made once for each.
+        // Steps count a key once for each use, whereas an optimistic transaction copies each distinct key once.
         let fitsSteps = allKeys.count <= SlotTransaction.maximumStepCount
         guard !allKeys.isEmpty, client.canTransact(fitsSteps ? allKeys : Array(Set(allKeys))) else {
             self = .separate
@@ -55,7 +55,7 @@ struct TransactionPlan: Sendable {
         case several(CombinedReply, count: Int)
     }
 
-    /// What kind of command one is.
+    /// The result of adding a command: it fits as steps, it depends on what it reads, or it does more than use entries.
     enum Addition {
         case added
         case dependsOnEntries
@@ -67,9 +67,9 @@ struct TransactionPlan: Sendable {
 
     var hasSteps: Bool { !steps.isEmpty }
 
-    /// Adds a command, which `client` begins in vain.
+    /// Adds a command by running its handler on `client`, which must be a throwaway copy.
     mutating func add(_ request: RESPRequest, _ client: inout ClientState) -> Addition {
-        // A script would run in vain.
+        // Do not begin a script, because the work would be thrown away.
         if CommandTable.standard.specification(of: request)?.keys.isOfScript ?? false {
             return .dependsOnEntries
         }
@@ -115,7 +115,7 @@ struct TransactionPlan: Sendable {
         return .added
     }
 
-    /// Has an owner take the steps, unless a watched key has changed.
+    /// Executes the steps atomically, unless a watched key has changed.
     ///
     /// - Precondition: there are steps.
     func begin(_ queued: Transaction, _ client: ClientState) -> CommandOutcome {
@@ -163,7 +163,7 @@ extension Transaction {
         return false
     }
 
-    /// The commands on copies of `keys`, unless a watched key has changed.
+    /// Returns a transaction that runs the queued commands on copies of `keys`, unless a watched key has changed.
     func optimisticTransaction(of keys: [[UInt8]]) -> OptimisticTransaction {
         OptimisticTransaction(of: keys + watchedKeys.map(\.key), watching: watchedKeys) {
             workspace, original in
@@ -176,7 +176,7 @@ extension Transaction {
                 if workspace.keepsJournal { workspace.noteBeginning(of: request, for: client) }
                 do throws(CommandError) {
                     let outcome = try CommandTable.standard.begin(request, &client)
-                    // What is missing of one command is found out together with what is of the next ones.
+                    // Continue after an interrupted command, so that one run also discovers the keys that later commands lack.
                     _ = workspace.finish(outcome, &client)
                 } catch {
                     client.reply.writeError(error.message)

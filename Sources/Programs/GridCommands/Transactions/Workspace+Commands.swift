@@ -2,20 +2,20 @@ import GridNode
 import GridReplication
 import GridStore
 
-/// Commands of Redis on copies.
+/// Running Redis commands on the copies.
 extension Workspace {
-    /// What came of a command.
+    /// How a command ended in the workspace.
     enum Course: Hashable, Sendable {
         case replied
-        /// The cluster has to be asked: everything has to begin again with its answer.
+        /// The command needs an answer from the cluster, and all commands must run again once that has arrived.
         case interrupted
-        /// It is about more than entries, so it cannot be carried out here; nothing was written.
+        /// The command does more than use entries, so it cannot run in a workspace; no reply was written.
         case impossible
     }
 
     /// Whether ``noteBeginning(of:for:)`` has anything to do.
     var keepsJournal: Bool {
-        // Mutating, or the whole workspace would be copied to lend it.
+        // The getter is mutating because the compiler would otherwise copy the whole workspace to borrow from it.
         mutating get { events != nil || reads != nil }
     }
 
@@ -85,7 +85,7 @@ extension Workspace {
         -> Course
     {
         let before = self
-        // A script takes whatever has been written for the reply to its first call.
+        // Set the earlier replies aside, because a script would mistake them for the reply to its first call.
         var earlier = RESPWriter(version: client.reply.version)
         swap(&client.reply, &earlier)
         defer {
@@ -104,7 +104,7 @@ extension Workspace {
         return findings.question == nil ? .replied : .interrupted
     }
 
-    /// The answer to a request of a command that is written as one function; it throws when the run has to stop.
+    /// Answers a request for a command that is written without continuations; throws if the key is invalid or the run has to stop.
     mutating func require(_ request: CacheRequest) throws(CommandError) -> CacheAnswer {
         if let refusal = Replica.problem(withKey: request.key) { throw CommandError(refusal, isUpdate: true) }
         guard let answer = answer(request) else { throw CommandError("ERR the command has to run again") }
@@ -125,7 +125,7 @@ extension Workspace {
         client.reply.writeInteger(try operate(filling, on: key, for: client).number)
     }
 
-    /// The answers to some requests; none when a key is impossible, which the client is told; `nil` when copies are missing.
+    /// Returns the answers; an empty array after writing the error for an invalid key, or `nil` if the primary has to be asked first.
     private mutating func answers(
         to requests: [CacheRequest], _ client: inout ClientState
     ) -> [CacheAnswer]? {

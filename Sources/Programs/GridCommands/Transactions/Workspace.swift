@@ -10,7 +10,7 @@ import GridVersioning
 /// What commands do here has no effect outside. The owner makes the changes only if the entries that were looked at are still
 /// the same; see ``OptimisticTransaction``.
 struct Workspace: Sendable {
-    /// How many bytes the messages of one command have at most.
+    /// The limit on the total size of the messages that one script or transaction publishes.
     private static var maximumMessageByteCount: Int { 16 << 20 }
 
     private let now: WallTime
@@ -19,12 +19,12 @@ struct Workspace: Sendable {
     private var keys: [[UInt8]]
     /// In the order of the keys.
     private var copies: [EntryCopy]
-    /// Where each key is; empty while they are so few that a search costs less.
+    /// The index of each key; empty while there are so few keys that a linear search is cheaper.
     private var indices: [[UInt8]: Int] = [:]
     private var changeCount: UInt64 = 0
     /// Keys that commands asked for without a copy being there; they are taken to be absent, so that one run finds many.
     private(set) var missingKeys: [[UInt8]] = []
-    /// How many further commands are answered on that assumption; more for each key or element that they may be about.
+    /// How many more commands may run while keys are missing; the budget grows with the keys and elements that the run has seen.
     private var guessCount: Int
     private var usedKeyCount = 0
     /// The most elements that one command has returned.
@@ -33,9 +33,9 @@ struct Workspace: Sendable {
     /// What is to be published once the changes are made.
     private(set) var messages: [ChannelMessage] = []
     private var messageByteCount = 0
-    /// There is one if keyspace events are published.
+    /// The journal of keyspace events; `nil` unless they are published.
     var events: EventJournal?
-    /// There is one if the client tracks what it reads.
+    /// The journal of reads; `nil` unless the client tracks what it reads.
     var reads: ReadJournal?
 
     /// Whether the run does not count, because something has to be fetched first.
@@ -43,7 +43,7 @@ struct Workspace: Sendable {
 
     /// How many different keys the commands have used; four elements of their longest reply count as one more.
     var weight: Int {
-        // Mutating, or the whole workspace would be copied to lend it.
+        // The getter is mutating because the compiler would otherwise copy the whole workspace to borrow from it.
         mutating get { usedKeyCount + min(longestItemCount, CrossSlotTransaction.maximumKeyCount) / 4 }
     }
 
@@ -86,7 +86,7 @@ struct Workspace: Sendable {
         return keys.count - 1
     }
 
-    /// Takes the copies back to what they are in `earlier`, a former state of this workspace; what was read stays so.
+    /// Rolls the copies back to `earlier`, a former state of this workspace; keys that were read since stay marked as read.
     mutating func revert(to earlier: Workspace) {
         (messages, messageByteCount) = (earlier.messages, earlier.messageByteCount)
         (events, reads) = (earlier.events, earlier.reads)
@@ -98,7 +98,7 @@ struct Workspace: Sendable {
     }
 
     mutating func publish(_ message: ChannelMessage) throws(CommandError) {
-        // With what keeping it takes.
+        // The 64 bytes estimate the overhead of storing a message.
         let byteCount = messageByteCount + message.channel.count + message.content.count + 64
         guard byteCount <= Self.maximumMessageByteCount else {
             throw CommandError("ERR a script publishes at most 16 MiB; send the rest with PUBLISH")
@@ -107,11 +107,11 @@ struct Workspace: Sendable {
         messages.append(message)
     }
 
-    /// Counts a command; returns `false` when the run is to stop for what is missing.
+    /// Counts a command; returns `false` if the run must stop to fetch what is missing.
     mutating func admitsCommand() -> Bool {
         guard isInterrupted else { return true }
         guessCount -= 1
-        // The primary declines the script, and has no use for further keys.
+        // A run at the primary stops at once, because the primary declines the script and need not discover further keys.
         return guessCount >= 0 && findings.question == nil && !findings.answersAtOnce
             && keys.count <= CrossSlotTransaction.maximumKeyCount
     }
@@ -142,7 +142,7 @@ struct Workspace: Sendable {
         return copies[index].current.map { .found($0) } ?? .missing
     }
 
-    /// The same with the elements of a collection.
+    /// Reads an entry including the elements of a collection; returns `nil` if they have to be fetched first.
     private mutating func readWhole(_ key: [UInt8]) -> CacheAnswer? {
         let (answer, index) = (read(key), index(of: key))
         guard var entry = answer.entry, let kind = entry.kind else { return answer }
@@ -181,7 +181,7 @@ struct Workspace: Sendable {
         }
         if !copies[index].isChanged, !rule.isBlind { copies[index].isRead = true }
         changeCount += 1
-        // It differs from every other version here, and that is all that matters.
+        // This placeholder version only has to differ from every other version in the workspace.
         let version = Version(timestamp: HybridTimestamp(packed: changeCount), origin: OriginTag(rawValue: 0))
         var decision = UpdateDecision(
             rule, at: now,
@@ -237,7 +237,7 @@ struct Workspace: Sendable {
         return CollectionReport(result: result, version: version)
     }
 
-    /// A page of the cluster's keys without those that were deleted here; those that were made here end the last page.
+    /// Removes the keys that this workspace has deleted from a page of a listing, and lists the keys that it has created on the last page.
     func amend(_ page: inout ClusterQueryResults, matching pattern: GlobPattern?) {
         page.keys.removeAll { key in
             guard let index = knownIndex(of: key), copies[index].isChanged else { return false }
@@ -250,7 +250,7 @@ struct Workspace: Sendable {
         }
     }
 
-    /// What an owner has to do for a workspace of one key: an update that is not applied if somebody else has changed what was read.
+    /// The update that commits a workspace of one key, conditional on the key's version if the commands read it.
     var singleChange: EntryUpdate? {
         guard var update = copies[0].change(ofKey: keys[0]) else { return nil }
         update.condition =
@@ -260,14 +260,14 @@ struct Workspace: Sendable {
 
     /// Prepares for a commit at several primaries, none of which can decline when a key expires while it is locked.
     mutating func prepareForSeveralPrimaries() {
-        // Locks last less than that, with the default write timeout of any profile.
+        // Key locks expire in less than 2 s with the default write timeout of any profile.
         let end = now + .seconds(2)
         for index in copies.indices {
             copies[index].detach(ofKey: keys[index], ifOriginalExpiresBy: end, at: now)
         }
     }
 
-    /// What the owners have to do so that everything is as it is here.
+    /// The updates that commit this workspace.
     var changes: [ScriptRunner.Change] {
         keys.indices.compactMap { index in
             copies[index].change(ofKey: keys[index]).map { .init(index: index, update: $0) }
@@ -279,7 +279,7 @@ struct Workspace: Sendable {
         zip(keys, copies).filter { names.contains($0.0) }.map { ($0, $1.current) }
     }
 
-    /// What must still be so for the ``changes``.
+    /// Returns the versions that must be unchanged for the ``changes`` to commit: those of the watched keys and of the keys that were read.
     func requirements(watching watched: [SlotTransaction.Requirement]) -> [SlotTransaction.Requirement] {
         let watchedKeys = Set(watched.map(\.key))
         return watched

@@ -11,7 +11,7 @@ extension ClientState {
             return
         }
         guard !command.flags.contains(.withoutAuthentication) else { return }
-        // Of several refusals the client hears the one that came furthest.
+        // If all selectors refuse, report the refusal of the one that passed the most checks: command, then keys, then channels.
         var (coversCommand, coversKeys) = (false, false)
         for permissions in user.permissions where permissions.cover(command, in: request) {
             coversCommand = true
@@ -43,7 +43,7 @@ extension ClientState {
 }
 
 extension RESPRequest {
-    /// The channels, or patterns for them, that a command names to listen or to speak.
+    /// The channels or patterns that a command subscribes or publishes to.
     fileprivate func channels(of command: CommandSpecification) -> [[UInt8]] {
         switch command.name {
         case "subscribe", "psubscribe", "ssubscribe": bytes(from: 1)

@@ -3,8 +3,8 @@ private import GridTLS
 
 /// Slows down hosts that guess passwords, without refusing a right one: a sidecar's clients all have one address.
 ///
-/// Only different wrong passwords count, so a pool that retries an outdated one slows nobody down. Attempts wait before they are
-/// checked, right ones too; otherwise a guesser would take a late reply for a refusal and not wait for it.
+/// Only distinct wrong passwords count, so a connection pool that retries an outdated one causes no delay. Every attempt waits before
+/// it is checked, even a correct one; otherwise a guesser could treat a late reply as a refusal and not wait for it.
 struct GuessThrottle: Sendable {
     private struct Guesses: Sendable {
         var count = 0
@@ -13,14 +13,14 @@ struct GuessThrottle: Sendable {
         var recent: [SecureDigest] = []
     }
 
-    /// From so many guesses on attempts wait a little, and from twice as many on for long.
+    /// After this many wrong guesses attempts get the short delay, and after twice as many the long delay.
     private static let freeGuessCount = 10
     private static let shortDelay = Duration.milliseconds(100)
     private static let longDelay = Duration.seconds(1)
-    /// After so long without a new guess a host is forgiven.
+    /// A host's count is reset after this long without a new guess.
     private static let memory = Duration.seconds(60)
     private static let recentGuessCount = 16
-    /// Beyond so many hosts all are forgiven: memory must not follow them.
+    /// Beyond this many hosts all counts are reset, to bound memory.
     private static let maximumHostCount = 10_000
 
     private var hosts: [String: Guesses] = [:]

@@ -15,7 +15,7 @@ struct Permissions: Hashable, Sendable {
     private var commandRules = ["-@all"]
     /// The full names of the commands that the rules permit.
     private var commands: Set<String> = []
-    /// For commands that are permitted with certain first arguments only, as by `+select|0`: those, in lower case.
+    /// The permitted first arguments, in lower case, of commands that a rule such as `+select|0` restricts.
     private var firstArguments: [String: Set<String>] = [:]
 
     init() {}
@@ -33,7 +33,7 @@ struct Permissions: Hashable, Sendable {
                 && firstArguments[command.name]?.contains(request.text(at: 1).lowercased()) == true
     }
 
-    /// `access` is asked for only where a rule makes a difference between reading and writing.
+    /// Whether the rules grant `access` to `key`; `access` is evaluated only for rules that distinguish reading from writing.
     func cover(key: [UInt8], for access: @autoclosure () -> KeyAccess) -> Bool {
         keyRules.contains {
             ($0.access == .all || $0.access.contains(access())) && $0.pattern.matches(key.span)
@@ -58,7 +58,7 @@ struct Permissions: Hashable, Sendable {
         case "resetchannels": channelPatterns = []
         case "allcommands": return permit("@all", true)
         case "nocommands": return permit("@all", false)
-        // Valkey writes it for a user who may select every database.
+        // Valkey writes this rule for a user who may select every database.
         case "alldbs": break
         case _ where rule.hasPrefix("~") || rule.hasPrefix("%"): return permitKeys(by: rule)
         case _ where rule.hasPrefix("&"): channelPatterns.append(GlobPattern(Array(rest.utf8)))

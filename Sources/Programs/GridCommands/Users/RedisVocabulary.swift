@@ -35,7 +35,7 @@ struct RedisVocabulary {
         zunion zunionstore
         """
 
-    /// Commands of which every subcommand is taken.
+    /// The commands for which any subcommand name is accepted.
     private static let containers = ["commandlog|", "function|", "module|", "xgroup|", "xinfo|"]
     private static let modulePrefixes = ["bf.", "cf.", "cms.", "ft.", "json.", "tdigest.", "topk.", "ts."]
 

@@ -1,6 +1,6 @@
 private import GridTLS
 
-/// Somebody who may use some commands on some keys.
+/// An ACL user, who may run certain commands on certain keys.
 ///
 /// Source: redis.io, "ACL", whose rules these are.
 package struct User: Hashable, Sendable {
@@ -8,19 +8,19 @@ package struct User: Hashable, Sendable {
     private(set) var isEnabled = false
     private(set) var needsNoPassword = false
     private var passwords: [SecureDigest] = []
-    /// Those of the user, then those of its selectors; one of them has to cover a whole request.
+    /// The user's own permissions, then those of its selectors; one of them has to cover a whole request.
     private(set) var permissions = [Permissions()]
 
     private init(name: String) { self.name = name }
 
-    /// Whoever connects, where nobody has to authenticate.
+    /// The unrestricted default user, which every client is if no users are configured.
     static let everybody = {
         var user = User(name: "default")
         for rule in ["on", "nopass", "allkeys", "allchannels", "allcommands"] { _ = user.apply(rule[...]) }
         return user
     }()
 
-    /// Nobody: a default user who is not permitted to do anything.
+    /// A default user who is not permitted to do anything.
     static let nobody = User(name: "default")
 
     /// Makes a user of a line such as `user app on >password ~app:* +@read (~log:* +append)`.
@@ -64,7 +64,7 @@ package struct User: Hashable, Sendable {
         case "resetpass": (needsNoPassword, passwords) = (false, [])
         case "reset": self = User(name: name)
         case "clearselectors": permissions = [permissions[0]]
-        // They are about RESTORE, which does not exist.
+        // These rules concern the checking of `RESTORE` payloads; they are accepted and have no effect.
         case "sanitize-payload", "skip-sanitize-payload": break
         default: return changePasswords(by: rule) || permissions[0].apply(rule)
         }
@@ -99,7 +99,7 @@ package struct User: Hashable, Sendable {
     /// The line of the file that makes such a user, with digests in place of passwords.
     var description: String { line(with: flags + passwordDigests.map { "#" + $0 }) }
 
-    /// The same without anything about passwords.
+    /// The user's line without anything about passwords.
     var rules: String { line(with: ["on"]) }
 
     private func line(with words: [String]) -> String {

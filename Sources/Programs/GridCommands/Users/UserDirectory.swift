@@ -1,7 +1,7 @@
 import GridCollections
 import GridDeterminism
 
-/// The users of a node, and who has tried wrong passwords lately.
+/// The ACL users of a node, and the hosts that have recently tried wrong passwords.
 package final class UserDirectory: Sendable {
     /// The lines of the users that are disabled only because they lack `on`.
     package let linesWithoutState: [Int]
@@ -10,7 +10,7 @@ package final class UserDirectory: Sendable {
 
     /// Reads a user from each line; empty lines and those that begin with `#` are skipped.
     ///
-    /// A default user who is not named may do nothing: everybody has to authenticate.
+    /// If the text does not define the default user, that user may do nothing, so every client has to authenticate.
     ///
     /// - Throws: ``Problem`` with the number of the line.
     package init(_ text: String) throws(Problem) {
@@ -38,7 +38,7 @@ package final class UserDirectory: Sendable {
         package let reason: UserProblem
     }
 
-    /// From now on has the users of another directory; who has authenticated stays who he is.
+    /// Replaces the users with those of `other`; clients that have already authenticated keep their former user.
     package func adopt(_ other: UserDirectory) {
         let latest = other.all
         users.withLock { $0 = latest }
@@ -49,18 +49,18 @@ package final class UserDirectory: Sendable {
 
     func user(named name: String) -> User? { all.first { $0.name == name } }
 
-    /// Who a client is that has not said so; `nil` when it has to.
+    /// The user of a client that has not authenticated; `nil` if authentication is required.
     var anonymousUser: User? {
         let user = user(named: User.nobody.name)
         return user?.needsNoPassword == true && user?.isEnabled == true ? user : nil
     }
 
-    /// How long somebody at `host` has to wait before a password is checked; `nil` for not at all.
+    /// Returns how long a client at `host` has to wait before its password is checked; `nil` if it need not wait.
     func delay(for host: String, at now: WallTime) -> Duration? {
         throttle.withLock { $0.delay(for: host, at: now) }
     }
 
-    /// Finds out whether somebody at `host` is who he says he is; he has waited for ``delay(for:at:)``.
+    /// Checks the credentials of a client at `host`; the caller must already have waited for ``delay(for:at:)``.
     func authenticate(
         _ name: String, _ password: [UInt8], from host: String, at now: WallTime
     ) throws(CommandError) -> User {

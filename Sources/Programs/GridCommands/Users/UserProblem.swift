@@ -10,7 +10,7 @@ package enum UserProblem: Error, Hashable, Sendable {
 }
 
 extension UserProblem: CustomStringConvertible {
-    /// Whether a word that is no rule cannot well be a password without its sign: it names a command.
+    /// Whether an unknown rule is safe to show: it looks like a command rule, and not like a password that lacks its `>`.
     private static func mayBeTold(_ rule: String) -> Bool {
         guard let sign = rule.first, sign == "+" || sign == "-" else { return false }
         return rule.dropFirst().allSatisfy { $0.isASCII && ($0.isLowercase || "@|-_.".contains($0)) }

@@ -1,19 +1,19 @@
 private import GridCollections
 private import GridReplication
 
-// Commands about channels. Messages reach whoever listens at any node of the cluster, at most once.
+// Pub/sub commands. A message reaches the subscribers at every node of the cluster, at most once.
 extension CommandTable {
     static func subscribe(to kind: Topic.Kind) -> CommandHandler {
         { request, client in client.change(request.bytes(from: 1).map { Topic(kind, $0) }, isListening: true)
         }
     }
 
-    /// `UNSUBSCRIBE [channel …]` and its like: all without one.
+    /// `UNSUBSCRIBE [channel …]` and its variants: without arguments, ends all subscriptions of this kind.
     static func unsubscribe(from kind: Topic.Kind) -> CommandHandler {
         { request, client in
             let named = request.bytes(from: 1).map { Topic(kind, $0) }
             let topics = named.isEmpty ? client.subscriptions.topics(of: kind) : named
-            // There has to be a reply, even if there is nothing to say.
+            // The client expects a confirmation even if it has no subscriptions.
             if topics.isEmpty { client.confirm(kind, nil, isListening: false) }
             return client.change(topics, isListening: false)
         }
@@ -46,7 +46,7 @@ extension CommandTable {
 }
 
 extension ClientState {
-    /// Notes what the client listens to from now on, and confirms each change on its own.
+    /// Subscribes to or unsubscribes from `topics`, and writes a confirmation for each.
     fileprivate mutating func change(_ topics: [Topic], isListening: Bool) -> CommandOutcome {
         var effective: [SubscriptionChange] = []
         for topic in topics {
@@ -57,7 +57,7 @@ extension ClientState {
         return effective.isEmpty ? .replied : .resubscribe(effective)
     }
 
-    /// Confirmations are no replies: they come also after `CLIENT REPLY OFF`.
+    /// Writes a confirmation, which is a push and not a reply, and so is sent even after `CLIENT REPLY OFF`.
     fileprivate mutating func confirm(_ kind: Topic.Kind, _ name: [UInt8]?, isListening: Bool) {
         if reply.isMuted, !transaction.isExecuting { reply.unmute() }
         reply.beginPush(count: 3)

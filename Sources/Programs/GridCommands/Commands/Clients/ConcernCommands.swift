@@ -17,7 +17,7 @@ enum ConcernCommands {
         return .replied
     }
 
-    /// `CONCERN.GET`: spelled as the setting `write_concern` is.
+    /// `CONCERN.GET`: replies with the concern in lower case, as in the setting `write_concern`.
     static func get(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         client.reply.writeBulk(client.writeConcern.keyword.description.lowercased())
         return .replied

@@ -1,6 +1,6 @@
 import GridIdentity
 
-// Commands about the connection itself, but for those that begin with CLIENT.
+// Commands about the connection itself, except the subcommands of CLIENT.
 extension CommandTable {
     static func ping(
         _ request: RESPRequest, _ client: inout ClientState
@@ -45,7 +45,7 @@ extension CommandTable {
         guard let keySpace = KeySpace(number: index) else {
             throw CommandError("ERR DB index is out of range")
         }
-        // Clients of Redis Cluster would ask the owner of another slot.
+        // In another database a key is stored under a name with another slot, so cluster clients would ask the wrong node.
         guard keySpace == .zero || !client.configuration.isCluster else {
             throw CommandError("ERR SELECT is not allowed in cluster mode")
         }
@@ -139,9 +139,9 @@ extension CommandTable {
 }
 
 extension ClientState {
-    /// Finds out whether the client is who it says it is.
+    /// Checks a user name and password, and returns the user.
     ///
-    /// Where there are no users, the default one may give any password.
+    /// If no users are configured, the default user is accepted with any password.
     func authenticate(_ name: String, _ password: [UInt8]) throws(CommandError) -> User {
         guard let users = facilities.users else {
             guard name == User.everybody.name else {
@@ -149,7 +149,7 @@ extension ClientState {
             }
             return .everybody
         }
-        // The commands of a transaction cannot be made to wait.
+        // A command within `EXEC` cannot be delayed, so a throttled attempt is refused instead.
         guard !transaction.isExecuting || users.delay(for: connection.remoteHost, at: now) == nil else {
             throw CommandError(
                 "WRONGPASS too many failed attempts from this address; authenticate outside of MULTI")

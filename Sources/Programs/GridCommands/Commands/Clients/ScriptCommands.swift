@@ -41,7 +41,7 @@ extension CommandTable {
         return .replied
     }
 
-    /// Scripts end by themselves, at the latest at their limit.
+    /// `SCRIPT KILL`: always replies `NOTBUSY`, because scripts end by themselves, at the latest at their time limit.
     static func killScript(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {

@@ -15,7 +15,7 @@ extension CommandTable {
         return .administer(.changeTracking)
     }
 
-    /// `CLIENT CACHING YES | NO`: the exception for the next command that reads.
+    /// `CLIENT CACHING YES | NO`: overrides the tracking mode for the next command.
     static func clientCaching(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {

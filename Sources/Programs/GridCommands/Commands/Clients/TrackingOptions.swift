@@ -1,6 +1,6 @@
 /// What follows `CLIENT TRACKING ON`.
 struct TrackingOptions {
-    /// Each change of a key is compared with all of them.
+    /// The limit exists because every change of a key is compared with all prefixes.
     private static let maximumPrefixCount = 64
 
     private var modes: Set<Tracking.Mode> = []
@@ -30,7 +30,7 @@ struct TrackingOptions {
         }
     }
 
-    /// How keys are tracked from now on; the errors are those of Redis.
+    /// Returns the settings that result from applying these options to `former`; the errors are those of Redis.
     func tracking(after former: Tracking) throws(CommandError) -> Tracking {
         let isBroadcast = modes.contains(.broadcast)
         guard isBroadcast || wanted.prefixes.isEmpty else {

@@ -22,7 +22,7 @@ extension CommandTable {
         return .replied
     }
 
-    /// Has the queued commands carried out, unless a watched key has changed.
+    /// `EXEC`: executes the queued commands, unless a watched key has changed.
     static func execute(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
@@ -75,7 +75,7 @@ extension CommandTable {
         }
     }
 
-    /// Within a transaction this does nothing: by then the watched keys were looked at.
+    /// `UNWATCH`: does nothing within a transaction, because `EXEC` has already checked the watched keys.
     static func unwatch(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         if !client.transaction.isExecuting { client.transaction = Transaction() }
         client.reply.writeOkay()

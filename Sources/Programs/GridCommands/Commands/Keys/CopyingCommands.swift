@@ -1,8 +1,8 @@
 import GridIdentity
 private import GridReplication
 
-// Commands that change several keys depending on what is there. They make their changes at once. While older members prevent that
-// for keys of several primaries, they take several steps, between which other clients may see some of them done.
+// Commands that change several keys depending on their contents, atomically. While the cluster has members of an older release, keys
+// at several primaries are changed in separate steps instead, and other clients may see the intermediate states.
 extension CommandTable {
     /// `COPY source destination [DB number] [REPLACE]`.
     static func copy(
@@ -42,7 +42,7 @@ extension CommandTable {
         }
     }
 
-    /// `MOVE key number`: to another key space, if there is no such key.
+    /// `MOVE key number`: moves the key to another database, unless it already exists there.
     static func move(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
@@ -81,7 +81,7 @@ extension CommandTable {
         }
     }
 
-    /// Stores the value under its new name, then deletes the old one unless somebody has written it again.
+    /// Stores the value under its new name, then deletes the old key unless another client has written it meanwhile.
     private static func rename(
         _ source: [UInt8], to target: [UInt8], _ client: ClientState, _ condition: EntryUpdate.Condition,
         _ writeSuccess: @escaping @Sendable (inout RESPWriter) -> Void
@@ -109,8 +109,8 @@ extension CommandTable {
 
     /// `MSETNX key value …`: stores all or none.
     ///
-    /// When older members prevent a transaction, and one of them comes into being between the look at them and the writes, those are
-    /// taken back that were made.
+    /// If members of an older release prevent a transaction, and another client creates one of the keys between the check and the
+    /// writes, the writes that succeeded are undone.
     static func setManyIfAbsent(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {

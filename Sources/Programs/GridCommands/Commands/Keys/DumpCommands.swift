@@ -5,21 +5,21 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// `DUMP` and `RESTORE`, with the payload of Redis, and `TAG.DUMP` for what that payload has no place for.
+/// `DUMP` and `RESTORE` with the payload format of Redis, and `TAG.DUMP`, which adds the TTL and the tags.
 struct DumpCommands {
     static let specifications: [CommandSpecification] =
         [
             .init("dump", arity: 2, .readsOnly, .keyspace, keys: .one, dump),
             .init("tag.dump", arity: 2, [.readsOnly, .notInScripts], .keyspace, keys: .one, dumpWithTags),
         ]
-        // A node of Redis Cluster sends the second for `MIGRATE`.
+        // A node of Redis Cluster sends `RESTORE-ASKING` for `MIGRATE`.
         + ["restore", "restore-asking"].map {
             .init(
                 $0, arity: -4, [.writes, .needsMemory], [.keyspace, .dangerous], keys: .one, keyed: restore,
                 refuseRestore)
         }
 
-    /// How often `DUMP` reads a key that others keep giving another type.
+    /// How many times `DUMP` reads a key whose type other clients keep changing.
     private static let maximumReadCount = 4
 
     // MARK: DUMP
@@ -31,7 +31,7 @@ struct DumpCommands {
 
     /// `TAG.DUMP key`: the payload, the TTL as `PTTL` gives it, and the label or null.
     private static func dumpWithTags(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        // Only an ordered read is told of the label.
+        // Only an ordered read returns the label.
         dump(.orderedRead(key: request.bytes(at: 1))) { payload, entry, client in
             let now = client.now.milliseconds
             client.reply.beginArray(count: 3)
@@ -87,7 +87,7 @@ struct DumpCommands {
         return try? restoration(request, options, client)
     }
 
-    /// Redis looks at the key before it looks at the TTL and the payload.
+    /// `RESTORE` with a bad TTL or payload; as in Redis, `BUSYKEY` for an existing key takes precedence over that error.
     private static func refuseRestore(_ request: RESPRequest, _ client: inout ClientState)
         throws(CommandError) -> CommandOutcome
     {
@@ -158,7 +158,7 @@ struct DumpCommands {
 }
 
 extension EntryLabel {
-    /// What holds in another cluster too; `nil` if that is nothing.
+    /// The parts of the label that are valid in another cluster too; `nil` if there are none.
     ///
     /// Stamps and leases belong to the cluster that made them. Without a basis, the value counts as current when it is restored.
     var portable: EntryLabel? {

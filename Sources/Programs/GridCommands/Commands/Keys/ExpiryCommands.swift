@@ -1,7 +1,7 @@
 private import GridDeterminism
 import GridReplication
 
-// Commands that tell and change when entries expire.
+// Commands that report and change when entries expire.
 extension CommandTable {
     static func expire(
         _ request: RESPRequest, _ client: borrowing ClientState
@@ -27,7 +27,7 @@ extension CommandTable {
         try changeExpiry(request, unit: .milliseconds, after: nil, at: client.now)
     }
 
-    /// Sets the expiry of a key that exists, or deletes it when the time has passed; both are told as 1.
+    /// Sets the expiry of an existing key, or deletes the key if the time has passed; the reply is 1 in both cases.
     private static func changeExpiry(
         _ request: RESPRequest, unit: TimeUnit, after start: WallTime?, at now: WallTime
     ) throws(CommandError) -> KeyedCommand {
@@ -41,7 +41,7 @@ extension CommandTable {
             UpdateRule(.keep, condition: condition, expiry: .requested(expiry, at: now)), then: .isApplied)
     }
 
-    /// Reads `[NX | XX] [GT | LT]`: no expiry yet, an expiry already, an earlier one, a later one or none.
+    /// Parses `[NX | XX] [GT | LT]` into a condition on the key's current expiry.
     @inline(never)
     private static func expiryCondition(
         _ request: RESPRequest

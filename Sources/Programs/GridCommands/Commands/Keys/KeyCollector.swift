@@ -18,7 +18,7 @@ final class KeyCollector: Sendable {
 
     init(matching pattern: KeyPattern) { self.pattern = pattern }
 
-    /// Returns how long the reply is so far.
+    /// Adds a page of keys; returns the size of the reply so far, in bytes.
     func add(_ findings: ClusterQueryResults) -> Int {
         state.withLock { state in
             var page = RESPWriter()

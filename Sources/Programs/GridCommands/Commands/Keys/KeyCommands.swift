@@ -2,7 +2,7 @@ import GridReplication
 
 // Commands about keys, whatever their values.
 extension CommandTable {
-    /// `DEL` and `UNLINK`: tell how many of the keys there were.
+    /// `DEL` and `UNLINK`: reply with the number of keys that existed.
     static func delete(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
         .each(UpdateRule(.delete, condition: .ifPresent), then: .appliedCount)
     }

@@ -8,16 +8,16 @@ private import GridStore
 extension CommandTable {
     /// How many keys `SCAN` looks at when the client does not say.
     private static let standardScanCount = 10
-    /// A script runs again for each page, so it gets large ones; Lua can still unpack them.
+    /// The minimum page size in a script, which runs again for each page; it is small enough for Lua's `unpack`.
     private static let scriptedScanCount = 1_000
     /// How many keys one `SCAN` looks at, whatever the client says.
     private static let maximumScanCount = 100_000
     /// How many keys are looked at together when all are counted or deleted.
     private static let pageCount = 10_000
-    /// How often a key is drawn until it is one of the selected key space.
+    /// How many keys `RANDOMKEY` draws at most to find one in the selected database.
     private static let maximumDrawCount = 32
 
-    /// `DBSIZE`: the other key spaces are counted key by key; of number 0 each member says how many it holds.
+    /// `DBSIZE`: adds up the members' own counts for database 0, and counts any other database by listing its keys.
     static func countEntries(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         guard client.keySpace != .zero else {
             return .clusterQuery(client.scoped(.count)) { findings, client in
@@ -118,7 +118,7 @@ extension CommandTable {
         return .clusterQuery(client.scoped(.list(from: cursor, limit: count, matching: pattern.namePattern)))
         {
             [type, pattern] findings, client in
-            // While older members take part, every value counts as a string.
+            // While the cluster has members without support for collections, every value counts as a string.
             if let type, !findings.keys.isEmpty,
                 type != "string" || client.facilities.replica?.collections.isOpen == true
             {
@@ -133,7 +133,7 @@ extension CommandTable {
         }
     }
 
-    /// A key tells its type by how it takes a question to a list.
+    /// Writes the page's keys of `type`; it finds each type by asking for a list length, whose wrong-type answer names the real type.
     private static func writePage(
         _ findings: ClusterQueryResults, matching pattern: KeyPattern, ofType type: String,
         _ client: ClientState
@@ -160,7 +160,7 @@ extension CommandTable {
         return flushCluster(client.keySpace)
     }
 
-    /// `FLUSHALL`: a node that is alone gives its memory back at once; several flush the cluster.
+    /// `FLUSHALL`: a single node frees its memory at once; with several members, the session flushes the cluster.
     static func flush(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
@@ -168,7 +168,7 @@ extension CommandTable {
         return .administer(.removeAllEntries)
     }
 
-    /// Flushes a key space, or all; while a member of wire 1.0 takes part, the keys are deleted one after the other.
+    /// Flushes one database, or all; while a member speaks wire protocol 1.0, the keys are listed and deleted instead.
     static func flushCluster(_ space: KeySpace?) -> CommandOutcome {
         .clusterQuery(.flush(space)) { findings, client in
             guard !findings.isUnsupported else {
@@ -215,7 +215,7 @@ extension CommandTable {
     }
 }
 
-/// Counts the keys of a list, in which each owner of a key may name it.
+/// Counts the distinct keys of a listing, in which several owners may report the same key.
 private struct KeyCount: Sendable {
     /// The hashes of the keys of each page.
     private var pages: [[Int]] = []

@@ -4,7 +4,7 @@ private import GridReplication
 private import GridStore
 private import GridVersioning
 
-// Commands that tell how a value is kept.
+// Commands that report how a value is stored.
 extension CommandTable {
     /// What an entry takes beside its key and value, about, its place in the index included.
     private static let entryOverheadByteCount = 44
@@ -33,7 +33,7 @@ extension CommandTable {
         describe(request, client) { _, reply in reply.writeInteger(1) }
     }
 
-    /// `OBJECT IDLETIME key`: the seconds since the last write, because reads, which any owner answers, leave no time.
+    /// `OBJECT IDLETIME key`: the seconds since the last write, because reads, which any owner answers, record no access time.
     static func tellIdleTime(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         describe(request, client) { [now = client.now] entry, reply in
             reply.writeInteger(now.elapsed(since: entry.version.timestamp.wall).components.seconds)
@@ -78,7 +78,7 @@ extension CommandTable {
         }
     }
 
-    /// Tells something of the entry under the third argument, or null without one.
+    /// Reads the key after the subcommand, and lets `write` reply; replies with null if the key does not exist.
     private static func describe(
         _ request: RESPRequest, _ client: ClientState,
         _ write: @escaping @Sendable (FoundEntry, inout RESPWriter) -> Void

@@ -3,7 +3,7 @@ private import GridNode
 import GridPlacement
 import GridReplication
 
-// Commands of clients of Redis Cluster, which ask the owner of a key by themselves.
+// Commands for Redis Cluster clients, which route each request to an owner of its key themselves.
 extension CommandTable {
     static func tellSlots(
         _ request: RESPRequest, _ client: inout ClientState
@@ -51,7 +51,7 @@ extension CommandTable {
         return .administer(.describeCluster(as: form))
     }
 
-    /// What a request gets in place of its reply if the client is sent to another node; it `isLast` if nothing has come behind it.
+    /// Redirects the client with `MOVED`, or returns `nil` to execute `request`; `isLast` means that no request follows it yet.
     @inline(__always)
     func redirection(of request: RESPRequest, isLast: Bool, _ client: inout ClientState) -> CommandOutcome? {
         if !client.facilities.supervision.isIdle, client.isSentAway(with: request, in: self, isLast: isLast) {
@@ -62,15 +62,15 @@ extension CommandTable {
 
     /// Sends a client to the owner of the first key that `request` reads, unless this node is one.
     ///
-    /// It is done once for each placement, so nodes that disagree cannot send a client to and fro. Writes are forwarded as always:
-    /// one that is sent again could overtake those behind it.
+    /// A client is redirected once per placement, so nodes that disagree cannot send it back and forth. Writes are always forwarded
+    /// instead, because a write that the client resends could be reordered with later ones.
     private func redirection(of request: RESPRequest, _ client: inout ClientState) -> CommandOutcome? {
         guard let (slot, placement) = redirectedSlot(of: request, client) else { return nil }
         client.placementOfRedirection = placement
         return .administer(.describeCluster(as: .redirection(slot)))
     }
 
-    /// The slot that the client is to be sent elsewhere for, and the placement by which.
+    /// Returns the slot to redirect `request` for and the current placement's fingerprint, or `nil` if no redirection is due.
     func redirectedSlot(of request: RESPRequest, _ client: borrowing ClientState) -> (KeySlot, UInt64)? {
         guard let command = specification(of: request), command.flags.contains(.readsOnly),
             !client.reply.isMuted,

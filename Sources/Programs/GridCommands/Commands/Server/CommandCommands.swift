@@ -1,6 +1,6 @@
 private import GridCollections
 
-// COMMAND and its subcommands: what the command table tells about itself.
+// COMMAND and its subcommands, which describe the command table.
 extension CommandTable {
     static func describeAllCommands(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let commands = standard.commands
@@ -120,8 +120,8 @@ extension CommandTable {
 extension RESPWriter {
     /// Writes the ten fields by which Redis describes a command.
     ///
-    /// The last but one would tell positions of keys in more detail than the fourth to sixth; for these commands they
-    /// say all there is.
+    /// The ninth field, the key specifications, is left empty. It would only describe key positions in more detail than the fourth to
+    /// sixth fields do.
     fileprivate mutating func write(_ command: CommandSpecification) {
         beginArray(count: 10)
         writeBulk(command.name)

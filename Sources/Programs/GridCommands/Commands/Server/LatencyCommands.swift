@@ -28,7 +28,7 @@ extension CommandTable {
         return .replied
     }
 
-    /// `LATENCY RESET [event …]`: how many events there were.
+    /// `LATENCY RESET [event …]`: replies with the number of events that were reset.
     static func forgetLatencies(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let isNamed =
             request.count == 2 || (2..<request.count).contains { request.isKeyword("COMMAND", at: $0) }
@@ -41,7 +41,7 @@ extension CommandTable {
         return .monitor
     }
 
-    /// `ROLE`: every node is a master without replicas, as in the topology of Redis Cluster.
+    /// `ROLE`: the node reports itself as a master without replicas, except on its replica port.
     static func tellRole(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         if client.configuration.isReplicaPort, let master = client.facilities.replica?.clients.address {
             client.reply.beginArray(count: 5)

@@ -29,7 +29,7 @@ extension CommandTable {
         .administer(.resetStatistics)
     }
 
-    /// Seconds since 1970 and the microseconds of the current one; the clock has milliseconds.
+    /// `TIME`: the seconds since 1970, and the microseconds within the current second.
     static func tellTime(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let time = client.transactionMicroseconds ?? client.facilities.clock.next(since: client.now)
         if client.isScripted { client.transactionMicroseconds = time }

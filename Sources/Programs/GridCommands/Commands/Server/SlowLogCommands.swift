@@ -2,7 +2,7 @@ private import GridDeterminism
 
 // SLOWLOG: the commands that took long.
 extension CommandTable {
-    /// `SLOWLOG GET [count]`: ten without one, all with −1.
+    /// `SLOWLOG GET [count]`: returns ten entries by default, and all for −1.
     static func tellSlowCommands(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {

@@ -1,4 +1,4 @@
-// The subcommands of ACL: users are made by a file, so these only tell about them.
+// The subcommands of ACL. Users are defined in a file, so these commands only report on them.
 extension CommandTable {
     static func tellUser(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         client.reply.writeBulk(client.user?.name ?? "")

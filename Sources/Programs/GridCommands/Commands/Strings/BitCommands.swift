@@ -55,7 +55,7 @@ enum BitCommands {
         throws(CommandError) -> BitQuery
     {
         guard request.count <= index + 3 else { throw .syntax }
-        // In the order in which `BITPOS` of Redis finds mistakes; `BITCOUNT` reads the end before the unit.
+        // The arguments are checked in the order of Redis's `BITPOS`; `BITCOUNT` checks the end before the unit.
         guard let start = request.count > index ? request.integer(at: index) : 0 else { throw .notAnInteger }
         let end = request.count > index + 1 ? request.integer(at: index + 1) : -1
         guard end != nil || question != .count else { throw .notAnInteger }
@@ -113,7 +113,7 @@ enum BitCommands {
         return edit(fields, client, then: .edited)
     }
 
-    /// Reads a type such as `i8` and an offset; `#3` is the place of the fourth such field.
+    /// Reads a type such as `i8` and an offset; `#3` means three times the width of the type.
     private static func field(_ request: RESPRequest, at index: Int) throws(CommandError) -> BitField {
         let (type, place) = (request.span(at: index), request.span(at: index + 1))
         let isSigned = !type.isEmpty && type[0] == UInt8(ascii: "i")
@@ -146,7 +146,7 @@ enum BitCommands {
 
     // MARK: Combining
 
-    /// `BITOP (AND | OR | XOR | NOT) target key …`: shorter values go on with zeros.
+    /// `BITOP (AND | OR | XOR | NOT) target key …`: shorter values are padded with zeros.
     private static func combine(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
         -> CommandOutcome
     {

@@ -7,13 +7,13 @@ struct BitQuery: Hashable, Sendable {
         case count
         case firstOne
         case firstZero
-        /// The same if the value is thought to go on with zeros.
+        /// Like ``firstZero``, but the value counts as padded with zeros.
         case firstZeroOrEnd
     }
 
     /// Both ends are included; negative ones count from the end of the value.
     var range = ValuePart.whole
-    /// Otherwise the range counts bytes.
+    /// Whether the range counts bits, not bytes.
     var isInBits = false
     var question = Question.count
 

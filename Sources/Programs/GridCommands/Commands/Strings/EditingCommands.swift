@@ -2,7 +2,7 @@ private import GridCollections
 import GridReplication
 private import GridStore
 
-// Commands that make a value from the one that is there. An owner of the key does it, with no other write in between.
+// Commands that compute a value from the current one. An owner of the key executes each atomically.
 extension CommandTable {
     static func increment(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
         edit(client, .add(1))
@@ -34,7 +34,7 @@ extension CommandTable {
         DecimalNumber(request.span(at: 2)).map { edit(client, .addDecimal(UpdateRule.Difference($0))) }
     }
 
-    /// `INCRBYFLOAT` with an increment that is not finite, or no number; Redis tells what is wrong with the value first.
+    /// `INCRBYFLOAT` with an increment that is not a finite number; as in Redis, an error in the stored value is reported first.
     static func refuseDecimal(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let isInfinite = request.decimal(at: 2)?.isInfinite == true
         return .proceed([client.read(request.bytes(at: 1))]) { answers, _ throws(CommandError) in

@@ -73,7 +73,7 @@ extension CommandTable {
             then: .isApplied)
     }
 
-    /// `MSET key value …`: the keys are written side by side, not as one.
+    /// `MSET key value …`: the keys are written concurrently, not atomically.
     static func setMany(_ request: RESPRequest, _ client: borrowing ClientState) throws(CommandError)
         -> KeyedCommand
     {
@@ -118,7 +118,7 @@ extension CommandTable {
     static func getAndExpire(
         _ request: RESPRequest, _ client: borrowing ClientState
     ) -> KeyedCommand? {
-        // `refuseExpiry` tells what is wrong.
+        // For bad options, the fallback handler `refuseExpiry` reports the error.
         guard let options = try? StringOptions(request, from: 2, for: .getAndExpire, at: client.now) else {
             return nil
         }

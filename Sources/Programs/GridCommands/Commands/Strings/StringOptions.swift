@@ -22,7 +22,7 @@ struct StringOptions: Hashable, Sendable {
     /// Holding the condition itself would cost every `SET` a retain and a release.
     private(set) var valueConditionIndex: Int?
     private(set) var returnsPrevious = false
-    /// What was said about the expiry, if anything.
+    /// The expiry option, if the client gave one.
     private(set) var expiry: EntryUpdate.ExpiryChange?
 
     /// Reads the options of `request` that begin at argument `start`.

@@ -33,7 +33,7 @@ struct ValueCondition: Hashable, Sendable {
 
     /// XXH3 in 16 hexadecimal digits, as in Redis; clients compute it too.
     static func digest(of value: [UInt8]) -> String {
-        // The function reads so many bytes, and keeps no pointer.
+        // Safe because the function reads only `value.count` bytes and does not keep the pointer.
         unsafe XXH3_64bits(value, value.count).paddedHexadecimal
     }
 }

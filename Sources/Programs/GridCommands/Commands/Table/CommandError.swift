@@ -38,14 +38,14 @@ package struct CommandError: Error, Hashable, Sendable {
         CommandError("ERR invalid expire time in '\(request.text(at: 0).lowercased())' command")
     }
 
-    /// The client listens to channels, and this command would be answered between the messages.
+    /// The error for a command that is not allowed in RESP2 subscriber mode.
     static func onlyForListeners(_ request: RESPRequest) -> CommandError {
         CommandError(
             "ERR Can't execute '\(request.text(at: 0).lowercased())': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / "
                 + "RESET are allowed in this context")
     }
 
-    /// Nobody knows the command of `request`; its first arguments are quoted, 128 bytes of them at most.
+    /// The error for an unknown command, which quotes at most 128 bytes of the first arguments.
     static func unknownCommand(_ request: RESPRequest) -> CommandError {
         var quoted: [UInt8] = []
         for index in 1..<max(1, request.count) {

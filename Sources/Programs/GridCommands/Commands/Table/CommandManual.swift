@@ -1,4 +1,4 @@
-/// What people are told of a command.
+/// The documentation of a command, for `COMMAND DOCS`.
 struct CommandManual {
     let group: Substring
     /// The arguments, as ``CommandSyntax`` reads them.

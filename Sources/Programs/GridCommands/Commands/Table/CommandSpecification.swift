@@ -8,7 +8,7 @@ typealias CommandHandler =
 typealias CommandContinuation =
     @Sendable (_ answers: [CacheAnswer], _ client: inout ClientState) throws(CommandError) -> CommandOutcome
 
-/// Goes on with a command once it is known what there is among all keys.
+/// Continues a command with the results of its cluster query.
 typealias ClusterQueryContinuation =
     @Sendable (_ findings: ClusterQueryResults, _ client: inout ClientState) throws(CommandError) ->
     CommandOutcome
@@ -23,22 +23,22 @@ enum CommandOutcome: Sendable {
     case performAll([CacheRequest], then: CombinedReply)
     /// The answers to these requests, of which there is at least one; then whatever follows from them.
     case proceed([CacheRequest], then: CommandContinuation)
-    /// The same, and the continuation hears of failures, too.
+    /// Like ``proceed(_:then:)``, but the continuation also receives failed answers.
     case attempt([CacheRequest], then: CommandContinuation)
-    /// To be carried out on copies of its keys: those of the script or transaction that it is a part of, or its own.
+    /// To run on copies of its keys, which are those of the enclosing script or transaction if there is one.
     indirect case runOptimistically(OptimisticTransaction)
     /// To wait for a change of keys.
     indirect case block(Blocking)
-    /// What the cluster knows of all its keys; then whatever follows from it.
+    /// The results of this cluster query; then whatever follows from them.
     case clusterQuery(ClusterQuery, then: ClusterQueryContinuation)
     /// To have these keys tracked for the client; then the rest.
     indirect case track([TrackedKey], then: CommandOutcome)
     /// To tell the client after its reply that the keys of these names have changed; then the rest.
     indirect case invalidate([[UInt8]], then: CommandOutcome)
     case administer(AdministrativeRequest)
-    /// To be told what others ask; the reply is written.
+    /// To receive the commands of other clients (`MONITOR`); the reply is written.
     case monitor
-    /// To listen to something, or to end that; the reply is written.
+    /// To subscribe or unsubscribe; the reply is written.
     case resubscribe([SubscriptionChange])
     /// The connection is to be closed after the reply that is written.
     case close
@@ -50,7 +50,7 @@ enum CommandOutcome: Sendable {
 final class CommandSpecification: Sendable {
     /// The name in lower case; of a subcommand `container|name`.
     let name: String
-    /// The number of arguments with the names; −n means n or more.
+    /// The number of arguments, including the command and subcommand names; −n means n or more.
     let arity: Int
     let flags: CommandFlags
     let topics: CommandTopics
@@ -100,7 +100,7 @@ final class CommandSpecification: Sendable {
         return name[name.index(after: bar)...]
     }
 
-    /// Whether the command changes what the connection is to those after it.
+    /// Whether the command may change connection state on which later commands depend.
     var changesConnection: Bool {
         topics.contains(.connection) && (flags.isSuperset(of: .ofConnection) || name == "select")
     }
@@ -149,16 +149,16 @@ struct CommandFlags: OptionSet, Sendable {
     static let isFast = CommandFlags(rawValue: 1 << 10)
     static let withoutAuthentication = CommandFlags(rawValue: 1 << 11)
     static let whileBusy = CommandFlags(rawValue: 1 << 12)
-    /// Which arguments are keys depends on others.
+    /// The positions of the keys depend on other arguments.
     static let hasMovingKeys = CommandFlags(rawValue: 1 << 13)
     /// A client that listens to channels may use it in version 2 of the protocol, where messages and replies look alike.
     static let isForListeners = CommandFlags(rawValue: 1 << 14)
-    /// Between `MULTI` and `EXEC` it is carried out at once; the protocol has no name for that.
+    /// The command is executed at once between `MULTI` and `EXEC`; Redis has no name for this flag.
     static let isNeverQueued = CommandFlags(rawValue: 1 << 15)
-    /// It names no key and may change any; a flush does, too, but Redis guards that by the command alone.
+    /// The command names no key but may change any, so it needs write access to all keys; as in Redis, flushes are exempt.
     static let writesAnyKey = CommandFlags(rawValue: 1 << 16)
 
-    /// What a command has that is about the connection alone.
+    /// The usual flags of a command that concerns only the connection.
     static let ofConnection: CommandFlags = [.notInScripts, .whileLoading, .whileStale]
 
     static let addsQuickly: CommandFlags = [.writes, .needsMemory, .isFast]
@@ -185,7 +185,7 @@ struct CommandTopics: OptionSet, Sendable {
     static let dangerous = CommandTopics(rawValue: 1 << 3)
     static let transaction = CommandTopics(rawValue: 1 << 4)
     static let scripting = CommandTopics(rawValue: 1 << 5)
-    /// What administrators ask, and clients too.
+    /// Puts a command into the ACL category `@admin` without giving it the `admin` flag.
     static let administration = CommandTopics(rawValue: 1 << 6)
     static let hash = CommandTopics(rawValue: 1 << 7)
     static let set = CommandTopics(rawValue: 1 << 8)
@@ -200,15 +200,15 @@ struct KeyPositions: Hashable, Sendable {
     let first: Int
     /// The last key; −1 when it is the last argument, and −2 for the one before.
     let last: Int
-    /// From one key to the next.
+    /// The distance from one key to the next.
     let step: Int
     /// Which argument says how many further keys follow it; 0 when none does.
     var countIndex = 0
-    /// From one of those keys to the next.
+    /// The distance between the keys that follow the count.
     var countedStep = 1
-    /// Whether they are those of a script, which is given them as the client has named them.
+    /// Whether the keys are those of a script, which receives them as the client sent them and not as stored names.
     var isOfScript = false
-    /// Whether the argument of a `STORE` option of `SORT` is one, too.
+    /// Whether the argument of the `STORE` option of `SORT` is a key, too.
     var isOfSorting = false
     /// Whether they are no keys but shard channels, by which cluster clients choose a node in the same way.
     var areChannels = false
@@ -216,7 +216,7 @@ struct KeyPositions: Hashable, Sendable {
     static let none = KeyPositions(first: 0, last: 0, step: 0)
     static let one = KeyPositions(first: 1, last: 1, step: 1)
     static let two = KeyPositions(first: 1, last: 2, step: 1)
-    /// The one behind a subcommand.
+    /// One key, which follows a subcommand.
     static let second = KeyPositions(first: 2, last: 2, step: 1)
     static let all = KeyPositions(first: 1, last: -1, step: 1)
     static let alternate = KeyPositions(first: 1, last: -1, step: 2)

@@ -1,4 +1,4 @@
-/// One argument of a command, or a group of them, as `COMMAND DOCS` tells it; `redis-cli` makes its hints of that.
+/// One argument of a command, or a group of them, as `COMMAND DOCS` reports it; `redis-cli` builds its hints from this.
 ///
 /// It is read from the notation of manuals: `KEYWORD`, `name`, `[optional]`, `(one | another)`, and `…` behind what may be repeated.
 ///

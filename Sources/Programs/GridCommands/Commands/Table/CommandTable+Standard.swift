@@ -237,7 +237,7 @@ extension CommandTable {
         .init("script|load", arity: 3, [.notInScripts, .whileStale], .scripting, loadScript),
     ]
 
-    /// What a client may use that listens.
+    /// The flags of the commands that subscribe and unsubscribe.
     private static let ofListeners: CommandFlags = [.ofChannels, .ofConnection, .isForListeners]
 
     private static let aboutChannels: CommandFlags = [.ofChannels, .whileLoading, .whileStale]

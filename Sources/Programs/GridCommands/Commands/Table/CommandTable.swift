@@ -11,11 +11,11 @@ package struct CommandTable: Sendable {
     /// The commands and then all subcommands, as ``CommandPlace`` counts them.
     let rows: [CommandSpecification]
     private let names: [PackedName]
-    /// Where to find a name: 1 + its index at the place that its hash names, or in the next that is free; 0 where free.
+    /// A hash table of the names, with linear probing; each element is 1 + an index into ``names``, or 0 if free.
     private let places: [UInt8]
     /// Where the commands of a ``PlainRequest`` are.
     private let plainPlaces: (get: CommandPlace, set: CommandPlace, setWithSeconds: CommandPlace)
-    /// What a ``KeyedRun`` needs of each command, without references.
+    /// The facts about each command that a ``KeyedRun`` needs, stored without references to avoid reference counting.
     let keyedForms: [KeyedForm]
 
     init(_ commands: [CommandSpecification]) {
@@ -61,7 +61,7 @@ package struct CommandTable: Sendable {
         }
     }
 
-    /// The row and the first key of what `request` asks for, if that has a ``KeyedHandler`` or is a script, and takes so many arguments.
+    /// Returns the row and first key index of a keyed command or script with a valid argument count; `nil` for any other request.
     @inline(__always)
     func keyedRow(of request: borrowing RESPRequest) -> (row: Int, firstKey: Int)? {
         guard let row = index(of: request.span(at: 0)) else { return nil }
@@ -110,7 +110,7 @@ package struct CommandTable: Sendable {
         try handler(of: request)(localized(request, client.keySpace), &client)
     }
 
-    /// The request with the names under which the keys of `keySpace` are kept.
+    /// Returns the request with each key replaced by its stored name in `keySpace`.
     func localized(_ request: RESPRequest, _ keySpace: KeySpace) -> RESPRequest {
         guard !request.namesKeysAsStored(in: keySpace), let positions = specification(of: request)?.keys,
             positions != .none, !positions.isOfScript
@@ -154,12 +154,12 @@ package struct CommandTable: Sendable {
         command(named: request.span(at: 0)).map { !$0.flags.contains(.isNeverQueued) } ?? false
     }
 
-    /// Whether a client may use the command that listens to channels in version 2 of the protocol.
+    /// Whether the command is allowed in RESP2 subscriber mode.
     func isForListeners(_ request: RESPRequest) -> Bool {
         command(named: request.span(at: 0))?.flags.contains(.isForListeners) ?? false
     }
 
-    /// Whether clients that monitor others hear of `request`: not when it may contain a password, or is for administrators.
+    /// Whether `MONITOR` shows `request`, which it does not for administrative commands or those that may contain a password.
     func isToldToMonitors(_ request: RESPRequest) -> Bool {
         guard let flags = specification(of: request)?.flags else { return false }
         return !flags.contains(.administers) && !flags.contains(.withoutAuthentication)
@@ -188,7 +188,7 @@ package struct CommandTable: Sendable {
 }
 
 extension RESPRequest {
-    /// Whether every argument, if it is a key of `keySpace`, is also the name under which that is kept.
+    /// Whether no argument would need a database prefix or an escape if it were a key of `keySpace`.
     @inline(__always)
     func namesKeysAsStored(in keySpace: KeySpace) -> Bool {
         guard keySpace == .zero else { return false }
@@ -197,9 +197,9 @@ extension RESPRequest {
     }
 }
 
-/// In which form a ``KeyedRun`` takes a command.
+/// The facts about a command that a ``KeyedRun`` needs to execute it.
 struct KeyedForm: Sendable {
-    /// Empty if it does not take it.
+    /// The valid argument counts; empty if a ``KeyedRun`` does not execute the command.
     let argumentCounts: Range<Int>
     let isScript: Bool
     let plainOperation: PlainOperation?
@@ -247,7 +247,7 @@ private struct PackedName: Hashable, Comparable, Sendable {
             // Not `lowercasedASCII`, which is a call into another module for each letter.
             low = low << 8 | UInt64(name[index] &- UInt8(ascii: "A") < 26 ? name[index] | 0x20 : name[index])
         }
-        // Shifted in from the right, a name that begins with a zero byte is like one without it.
+        // Reject a leading zero byte, because such a name would pack to the same words as the name without it.
         guard name.count > 0, name[0] != 0 else { return nil }
         self.high = high
         self.low = low
@@ -262,10 +262,10 @@ private struct PackedName: Hashable, Comparable, Sendable {
         self = packed
     }
 
-    /// How many places a table has; a power of two, above twice the number of commands.
+    /// The number of buckets in the hash table; a power of two, above twice the number of commands.
     static var placeCount: Int { 512 }
 
-    /// Where the search for the name begins: the upper bits of a product mix all its letters.
+    /// The first bucket to probe, from a multiplicative hash whose upper bits depend on all letters of the name.
     var place: Int {
         Int(truncatingIfNeeded: ((low ^ high) &* 0x9E37_79B9_7F4A_7C15) >> 55)
     }

@@ -9,7 +9,7 @@ typealias KeyedHandler =
 
 /// What a command asks of the cache if it does the same to each of its keys, whatever it finds.
 ///
-/// Keys and operands stay in the request. So it can be carried out where they lie, and beside other such commands.
+/// Keys and operands stay in the request buffer, so the command can be executed in place, concurrently with other keyed commands.
 struct KeyedCommand: Sendable {
     enum Reply: Sendable {
         /// The first argument is the key.
@@ -18,7 +18,7 @@ struct KeyedCommand: Sendable {
         case combined(CombinedReply)
     }
 
-    /// Indirect, because few commands have one, and all are copied.
+    /// An operand that is not an argument; indirect because few commands have one, and every command value is copied.
     private indirect enum Operand: Sendable {
         case operation(CollectionOperation)
         case value([UInt8])
@@ -48,7 +48,7 @@ struct KeyedCommand: Sendable {
         return command
     }
 
-    /// The same for a caller that keeps the operation.
+    /// Creates a collection command whose operation the caller keeps separately.
     @inline(__always)
     static func operate(isRead: Bool, _ client: borrowing ClientState, then reply: CollectionReply)
         -> KeyedCommand
@@ -85,7 +85,7 @@ struct KeyedCommand: Sendable {
         KeyedCommand(rule: rule, operandDistance: rule?.hasOperand == true ? 1 : 0, reply: .combined(reply))
     }
 
-    /// What a read needs of each value.
+    /// The part of each value that a read needs.
     var part: ValuePart {
         switch reply {
         case .single(let reply): reply.part
@@ -110,7 +110,7 @@ struct KeyedCommand: Sendable {
     func hasStoredNames(in request: borrowing RESPRequest, of keySpace: KeySpace) -> Bool {
         let bytes = request.buffer.span
         for number in 0..<keyCount(in: request) {
-            // The arguments of a request lie within its buffer.
+            // Safe because the arguments of a request lie within its buffer.
             let key = unsafe bytes.extracting(unchecked: request.range(at: index(ofKey: number)))
             guard Replica.isValid(keyByteCount: key.count), !KeySpace.escapes(key) || keySpace != .zero else {
                 return false
@@ -137,9 +137,9 @@ struct KeyedCommand: Sendable {
                 ? operation?.bytes ?? value ?? [] : request.bytes(at: index + operandDistance))
     }
 
-    /// The same command as one that waits for its answers before anything else is done.
+    /// Converts the command for the general path, on which it runs alone.
     ///
-    /// Of a key that is stored twice only the last value is written, because the order of writes side by side is open.
+    /// If a key is given twice, only its last value is written, because concurrent writes have no defined order.
     func outcome(of request: RESPRequest, for client: borrowing ClientState) -> CommandOutcome {
         switch reply {
         case .single(let reply):
@@ -159,7 +159,7 @@ struct KeyedCommand: Sendable {
         }
     }
 
-    /// For how many keys of a long `DEL` requests are made at a time; each takes many times the memory of its key.
+    /// How many keys of a long `DEL` are processed at a time, because a request takes many times the memory of its key.
     private static let groupCount = 8_192
 
     private func changeInGroups(

@@ -44,7 +44,7 @@ struct BinaryCommand: Sendable {
                 afterSeconds: extras.isEmpty ? 0 : Int64(extras.bigEndian(UInt32.self, at: 0)))
         case .statistics:
             guard !key.isEmpty else { return .administer(.listStatistics) }
-            // The groups that memcached has are empty here.
+            // The statistics groups of memcached are accepted, but are empty here.
             let groups = ["settings", "items", "slabs", "sizes", "conns", "detail", "reset", "extstore"]
             guard groups.contains(where: { key.starts(with: $0.utf8) }) else {
                 return tell(.notFound, &client)

@@ -43,7 +43,7 @@ struct BinaryFrame: Hashable, Sendable {
     private static var replyMagic: UInt8 { 0x81 }
 
     var opcodeByte: UInt8 = 0
-    /// What the client recognizes the reply by.
+    /// A value that the reply echoes, so that the client can match it to the request.
     var opaque: UInt32 = 0
     /// The CAS token that the item must have; 0 for any.
     var token: UInt64 = 0

@@ -52,7 +52,7 @@ struct BinaryOpcode: Hashable, Sendable {
 extension BinaryOpcode.Command {
     /// The name of the text command that does the same.
     ///
-    /// What follows `auth` is kept out of logs.
+    /// The SASL commands are named `auth`, so that their arguments are redacted in logs.
     var name: String {
         switch self {
         case .get: "get"

@@ -2,7 +2,7 @@ import GridReplication
 import GridStore
 
 extension [CacheAnswer] {
-    /// The answers for a client of memcached, which misses a collection and cannot edit one.
+    /// The answers as a memcached client sees them: reading a collection is a miss, and editing one is an error.
     var asItems: [CacheAnswer] {
         get throws(CommandError) {
             try map { answer throws(CommandError) in

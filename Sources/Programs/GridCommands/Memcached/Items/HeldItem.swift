@@ -4,13 +4,13 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// An entry as memcached clients are told of it.
+/// An entry as memcached clients see it.
 struct HeldItem: Hashable, Sendable {
     enum Lease: Hashable, Sendable {
         case none
-        /// This client is to load the value.
+        /// This client holds the lease, and is to load the value.
         case won
-        /// Another one is.
+        /// Another client or loader holds the lease.
         case taken
     }
 
@@ -49,7 +49,7 @@ extension HeldItem {
     }
 }
 
-/// What came of a change to an item, in whichever protocol it was asked for.
+/// The outcome of a change to an item, independent of the protocol.
 enum ItemOutcome: Hashable, Sendable {
     /// The change was made; this is the item afterwards, unless it was deleted.
     case done(HeldItem?)
@@ -62,7 +62,7 @@ enum ItemOutcome: Hashable, Sendable {
     var item: HeldItem? { if case .done(let item) = self { item } else { nil } }
 }
 
-/// Tells the client what came of a change, or goes on with its command.
+/// Replies with the outcome of a change, or continues the command.
 typealias ItemContinuation =
     @Sendable (_ outcome: ItemOutcome, _ client: inout ClientState) throws(CommandError) -> CommandOutcome
 

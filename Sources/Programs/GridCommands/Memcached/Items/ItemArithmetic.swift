@@ -8,7 +8,7 @@ struct ItemArithmetic: Sendable {
     /// The CAS token that the item must have, if there is one.
     var token: UInt64?
     var expiry = EntryUpdate.ExpiryChange.keep
-    /// With it a missing item is created, with ``firstNumber``.
+    /// If set, a missing item is created with this expiry and the value ``firstNumber``.
     var firstExpiry: EntryUpdate.ExpiryChange?
     var firstNumber: UInt64 = 0
 

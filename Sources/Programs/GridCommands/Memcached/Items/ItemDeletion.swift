@@ -5,14 +5,14 @@ import GridStore
 
 /// Deletes an item, or marks it as stale.
 ///
-/// Either ends a lease, and outdates its token.
+/// Both end a lease on the item, and make its CAS token outdated.
 struct ItemDeletion: Sendable {
     let key: [UInt8]
     /// The CAS token that the item must have.
     var token: UInt64?
     /// Whether a lease on a key without a live value counts as an item.
     var seesLeases = false
-    /// With it the item stays, as stale and with this expiry.
+    /// If set, the item is marked as stale and gets this expiry, instead of being deleted.
     var staleExpiry: EntryUpdate.ExpiryChange?
 
     func begin(_ client: ClientState, then finish: @escaping ItemContinuation) -> CommandOutcome {

@@ -4,9 +4,9 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// A change that depends on the item that is there: the primary is asked for it, and changes it if it is still the same.
+/// A read-modify-write of an item: it reads the item at the primary, and writes only if the version is unchanged.
 struct ItemEdit: Sendable {
-    /// How often others may change the item in between.
+    /// The limit on attempts while other clients keep changing the item.
     private static let maximumAttemptCount = 100
 
     /// What is to be done with an item.
@@ -23,7 +23,7 @@ struct ItemEdit: Sendable {
     var seesLeases = false
     /// Decides with the entry, if there is one.
     ///
-    /// It is asked again when others were faster, with the entry that they replaced.
+    /// It is called again after a conflict with another writer; `replaced` is then the entry that the previous attempt saw.
     let decide:
         @Sendable (_ entry: FoundEntry?, _ replaced: FoundEntry?, ClientState) throws(CommandError) ->
             Decision
@@ -74,7 +74,7 @@ struct ItemEdit: Sendable {
 
     private func update(for decision: Decision, of entry: FoundEntry?, _ client: ClientState) -> EntryUpdate {
         let condition = entry.map { EntryUpdate.Condition.ifVersion($0.version) } ?? .ifAbsent
-        // By the primary's clock a label may be all that keeps the entry, and then only a loader's update finds it.
+        // By the primary's clock the entry may have expired and be kept only for its label; only a leasing update finds it then.
         let mayBeKept = seesLeases && entry?.label != nil && client.mayMarkItems
         var update: EntryUpdate
         switch decision {

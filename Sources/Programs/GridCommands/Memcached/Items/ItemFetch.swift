@@ -4,18 +4,18 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Reads an item, and claims the turn to load it if it is missing, stale or about to expire.
+/// Reads an item, and claims a lease to load it if it is missing, stale or about to expire.
 ///
-/// The turn is the lease of a ``LeaseClaim``: the primary grants it to one client or loader of the whole cluster. A hit that needs no
-/// load, and one that another client is loading, are plain reads.
+/// The lease is that of a ``LeaseClaim``: the primary grants it to one client or loader in the whole cluster. A hit that needs no
+/// load, or that another client is already loading, costs only a plain read.
 struct ItemFetch: Sendable {
     /// A lease keeps its entry from eviction and makes loaders wait, so none lasts longer than this.
     static let longestLease = Duration.seconds(3_600)
 
     let key: [UInt8]
-    /// With it the item is touched.
+    /// If set, the item is touched with this expiry.
     var expiry: EntryUpdate.ExpiryChange?
-    /// With it a miss claims a lease that lasts so long.
+    /// If set, a miss claims a lease that ends at this expiry.
     var missExpiry: EntryUpdate.ExpiryChange?
     /// An item that expires before this time is to be loaded again.
     var refreshHorizon: WallTime?
@@ -59,7 +59,7 @@ struct ItemFetch: Sendable {
         var claim = LeaseClaim(
             of: key, tags: [], staleWindow: .zero, for: leaseDuration(over: nil, at: client.now),
             at: try client.replicaForMarks(), wall: client.now)
-        // A read may lag, so a lease on a value begins with a look at the primary.
+        // A plain read may be stale, so a claim on an existing value first reads it at the primary.
         let step = held == nil ? claim.begin(at: client.now) : .send(LeaseClaim.look(at: key))
         return try take(step, of: claim, seeing: nil, &client, finish)
     }

@@ -17,7 +17,7 @@ struct ItemStorage: Sendable {
     var expiry = EntryUpdate.ExpiryChange.keep
     /// The CAS token that the item must have.
     var token: UInt64?
-    /// With it, `append` and `prepend` create a missing item.
+    /// If set, `append` and `prepend` create a missing item with this expiry.
     var firstExpiry: EntryUpdate.ExpiryChange?
     /// Whether an outdated token stores the item as stale, instead of failing.
     var acceptsOutdatedToken = false
@@ -40,7 +40,7 @@ struct ItemStorage: Sendable {
 
     /// Refuses an item that is too long.
     ///
-    /// What it was to replace is out of date, and is deleted.
+    /// The existing item under the key would now be out of date, so it is deleted.
     static func refuse(replacing key: [UInt8], _ client: ClientState) -> CommandOutcome {
         let deletion = EntryUpdate(key: key, condition: .ifPresent, value: .delete)
         return .proceed([client.change(deletion)]) { _, _ throws(CommandError) in throw .itemTooLong }

@@ -4,7 +4,7 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Gives an item another expiry, and leaves its CAS token.
+/// Changes the expiry of an item without changing its CAS token.
 ///
 /// Every change gives an entry a new version, whose stamp is the token unless an ``ItemMark`` holds an earlier one. So the first touch
 /// after a write stores the value again with that mark, and later ones change only the expiry.
@@ -26,14 +26,14 @@ struct ItemTouch: Sendable {
         let wanted = expiry.applied(to: entry)
         guard entry.expiry != wanted else { return .leave(.done(held)) }
         if let replaced, replaced.expiry != entry.expiry {
-            // Whoever was faster has set the expiry, too. This touch counts as just before that, so touches of a hot key never starve.
+            // A concurrent writer has changed the expiry too. This touch counts as just before that, so touches of a hot key never starve.
             held = HeldItem(replaced, for: client)
             held.expiry = wanted
             return .leave(.done(held))
         }
         var mark = entry.itemMark
         if held.lease != .taken { mark.lease = nil }
-        // A change of the expiry alone ends a lease.
+        // Changing only the expiry would end a lease, so a leased item is stored again.
         let staysMarked = entry.parsedLabel?.mark == .item(mark) && mark.lease == nil
         guard !staysMarked, client.hasRoomForMark(on: entry) else { return .keep(expiry: expiry) }
         return .store(entry.value, expiry: expiry, mark: mark)

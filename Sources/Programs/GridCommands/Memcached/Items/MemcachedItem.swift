@@ -1,7 +1,7 @@
-/// A value as clients of memcached see it: bytes with a number that only they understand.
+/// A value as memcached clients see it: data, and 32 bits of flags that only the clients interpret.
 ///
-/// A number other than 0 is kept in front of the bytes, behind a mark. So what such a client stores without one is what clients of the
-/// Redis protocol and apps read, and the other way round.
+/// Nonzero flags are stored in front of the data, after a marker. An item without flags is normally stored as just its data, so
+/// memcached clients share such values with Redis clients and apps.
 struct MemcachedItem: Hashable, Sendable {
     private static let mark: [UInt8] = [0xFF, 0x6D, 0x63, 0x00]
 
@@ -22,13 +22,13 @@ struct MemcachedItem: Hashable, Sendable {
         self.init(flags: value[4..<8].reduce(0) { $0 << 8 | UInt32($1) }, data: Array(value[8...]))
     }
 
-    /// The value under which the cache keeps it.
+    /// The item encoded as a value of the cache.
     var value: [UInt8] {
         guard flags != 0 || data.starts(with: Self.mark) else { return data }
         return Self.mark + (0..<4).map { UInt8(truncatingIfNeeded: flags >> (24 - 8 * $0)) } + data
     }
 
-    /// The item with another number, which wraps around at the top and stops at 0.
+    /// Returns the item incremented or decremented by `amount`; an increment wraps around, and a decrement stops at 0.
     func adding(_ amount: UInt64, isIncrement: Bool) throws(CommandError) -> MemcachedItem {
         guard let number = UInt64(String(decoding: data, as: UTF8.self)) else { throw .itemNotNumeric }
         let sum = isIncrement ? number &+ amount : number > amount ? number - amount : 0
