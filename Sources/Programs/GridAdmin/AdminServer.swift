@@ -6,7 +6,7 @@ package import GridIdentity
 private import GridReplication
 package import GridRuntime
 
-/// The HTTP port of a node: probes, metrics, what an operator asks, and the entries.
+/// The HTTP port of a node, which serves probes, metrics, operator requests and cache entries.
 ///
 ///     let server = try AdminServer(at: address)       // the port is taken, or an error says why not
 ///     try await server.run(for: node)                 // serves until the task is cancelled
@@ -20,7 +20,7 @@ package final class AdminServer: Sendable {
     private let clock = SystemClock()
     private let claimedAt: WallTime
 
-    /// Claims the port, and the one for HTTP/3 if there is to be one; nobody is served yet.
+    /// Binds the port, and the HTTP/3 port if one is configured, without serving requests yet.
     ///
     /// - Throws: ``SocketError`` that names the address.
     package init(
@@ -40,21 +40,21 @@ package final class AdminServer: Sendable {
     /// Where the server listens, with the port that the system picked if it was asked to.
     package var boundAddress: NodeAddress { server.boundAddress }
 
-    /// The same for HTTP/3; `nil` when it is not served.
+    /// Where the HTTP/3 server listens; `nil` when HTTP/3 is not served.
     package var boundHTTP3Address: NodeAddress? { http3?.boundAddress }
 
-    /// The numbers of a node with those of this port.
+    /// The source of the node's metrics, including those of this port.
     func metricSource(for node: AdministeredNode) -> MetricSource {
         MetricSource(node: node, counters: counters, server: server, startedAt: claimedAt)
     }
 
-    /// Judges by another policy from now on, and shows other credentials, if there are any.
+    /// Replaces the access policy and the HTTP/3 credentials; a `nil` argument keeps the current value.
     package func adopt(_ policy: AccessPolicy?, _ credentials: HTTP3Credentials?) {
         if let policy { self.policy.withLock { $0 = policy } }
         if let credentials { http3?.adopt(credentials) }
     }
 
-    /// Says from now on that the node is not ready, so that nobody sends it anything new.
+    /// Makes the readiness probe fail from now on, so that load balancers send the node no new requests.
     package func announceEnd() { readiness.announceEnd() }
 
     /// Serves until the task is cancelled, and reports every answer to `observer`.
@@ -84,7 +84,7 @@ package final class AdminServer: Sendable {
             return response
         }
         let budget = node.driver.bufferBudget
-        // Both serve until the task is cancelled, or one of them cannot go on.
+        // Both servers run until the task is cancelled, or one of them fails.
         let problem = await withTaskGroup(of: SocketError?.self) { [server, http3] group in
             group.addTask {
                 await Self.problem { () async throws(SocketError) in

@@ -8,7 +8,7 @@ private import GridRuntime
 private import GridSnapshot
 
 extension AdministeredNode {
-    /// Lets the other members ask about this program, until ``endReportingHealth()``.
+    /// Includes this program's health in the answers to other members, until ``endReportingHealth()``.
     package func beginReportingHealth() { driver.replica.program.report { health } }
 
     package func endReportingHealth() { driver.replica.program.report(by: nil) }

@@ -2,7 +2,7 @@ package import GridCache
 package import GridDriver
 package import GridMonitoring
 
-/// The node that the HTTP port tells about.
+/// The node that the HTTP port reports on and controls.
 package struct AdministeredNode: Sendable {
     let cache: GridCache
     let driver: NodeDriver

@@ -1,8 +1,8 @@
-/// What an operator can have the program do that runs the node.
+/// The operations that an operator can trigger in the program that runs the node.
 package struct ProgramControls: Sendable {
-    /// The least important messages that are written, as the setting `log.level` names them.
+    /// Returns the current log level, as the setting `log.level` spells it.
     let logLevel: @Sendable () -> String
-    /// Takes the name of another level; returns whether there is one of that name.
+    /// Sets the log level by name; returns `false` if the name is unknown.
     let setLogLevel: @Sendable (String) -> Bool
     /// Has the program hand over what the node owns, leave the cluster and end, as SIGTERM does, or as SIGUSR2 does for a restart.
     let end: @Sendable (_ isRestart: Bool) -> Void

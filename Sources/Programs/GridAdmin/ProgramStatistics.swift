@@ -6,7 +6,7 @@ package struct ProgramStatistics: Sendable {
     let droppedLogLineCount: UInt64
     /// When the certificate of each port that has one expires.
     let certificateExpiries: [(port: String, time: WallTime)]
-    /// Those that should be the same on all members.
+    /// The settings that should be the same on all members.
     package var settings: [MemberHealth.Setting] = []
     /// How long a handoff may take; zero if that is unknown.
     package var leaveLimit = Duration.zero

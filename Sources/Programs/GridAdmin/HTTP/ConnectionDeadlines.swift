@@ -8,12 +8,12 @@ import GridRuntime
     private import Darwin
 #endif
 
-/// Until when each connection has to have done its next step.
+/// The deadline of each connection's next step, such as sending a header or receiving a response.
 ///
-/// The time without any byte is no measure: a client that sends one byte each second would hold its connection for ever.
+/// An inactivity timeout would not be enough: a client that sends one byte each second would hold its connection forever.
 ///
-/// At the connection limit the library stops accepting, and a probe would wait behind idle connections. So the one that has
-/// been idle longest is then closed early.
+/// At the connection limit libmicrohttpd stops accepting, and a probe would wait behind idle connections. So the connection that
+/// has been idle longest is then closed early.
 final class ConnectionDeadlines: Sendable {
     /// A connection that has been idle for less may have a request under way.
     private static let minimumIdleTime = Duration.seconds(1)
@@ -40,7 +40,7 @@ final class ConnectionDeadlines: Sendable {
     /// Whether no further connection is accepted.
     var isFull: Bool { state.withLock { $0.deadlines.count >= maximumCount } }
 
-    /// Gives the connection with this descriptor so much time; `isIdle` says that it is to send a request in it.
+    /// Sets the connection's deadline to `time` from now; `isIdle` means that the server is waiting for its next request.
     func grant(_ time: Duration, to descriptor: Int32, isIdle: Bool, at now: Instant) {
         state.withLock { state in
             state.deadlines[descriptor] = now + time
@@ -54,10 +54,10 @@ final class ConnectionDeadlines: Sendable {
         state.withLock { $0.forget(descriptor) }
     }
 
-    /// How many connections were cut.
+    /// How many connections were closed for missing their deadline.
     var cutCount: UInt64 { state.withLock { $0.cutCount } }
 
-    /// Cuts the connections whose time is over, again and again until the loop stops; call it on the loop's thread.
+    /// Closes the overdue connections periodically until the loop stops; call it on the loop's thread.
     func enforce(on loop: EventLoop, every interval: Duration) {
         let timer = LoopTimer(on: loop)
         timer.onFire = { [unowned timer] in
@@ -68,7 +68,7 @@ final class ConnectionDeadlines: Sendable {
         timer.arm(at: loop.now + interval)
     }
 
-    /// Cuts the connections whose time is over.
+    /// Closes the connections whose deadline has passed.
     private func enforce(at now: Instant) {
         state.withLock { state in
             // Within the lock, so that no descriptor is closed and given to another connection meanwhile.

@@ -5,7 +5,7 @@ import GridRuntime
     internal import GridHTTP3
 #endif
 
-/// What clients of HTTP/3 are shown, as its files were when they were read.
+/// The certificate and key presented to HTTP/3 clients, as read from their files.
 package struct HTTP3Credentials: Sendable {
     #if QUIC && os(Linux)
         let certificate: HTTP3Certificate
@@ -30,7 +30,7 @@ struct MissingHTTP3: Error, CustomStringConvertible {
     }
 }
 
-/// The second way to the routes: HTTP/3, if this build has it.
+/// Serves the same routes over HTTP/3, if this build supports it.
 final class HTTP3Access: Sendable {
     #if QUIC && os(Linux)
         private let server: HTTP3Server
@@ -38,7 +38,7 @@ final class HTTP3Access: Sendable {
 
         var boundAddress: NodeAddress { server.boundAddress }
 
-        /// Claims the port.
+        /// Binds the port.
         ///
         /// - Throws: ``SocketError`` that names the address.
         init(
@@ -50,7 +50,7 @@ final class HTTP3Access: Sendable {
             self.limits = limits
         }
 
-        /// Shows other credentials to those who connect from now on.
+        /// Presents these credentials to the clients that connect from now on.
         func adopt(_ credentials: HTTP3Credentials) { server.adopt(credentials.certificate) }
 
         /// Serves until the task is cancelled.
@@ -77,7 +77,7 @@ final class HTTP3Access: Sendable {
     #else
         let boundAddress: NodeAddress
 
-        // Nobody has credentials in such a build.
+        // Never called, because `HTTP3Credentials` cannot be created in a build without HTTP/3.
         init(
             at address: NodeAddress, _ credentials: HTTP3Credentials, _ limits: HTTPLimits
         ) throws(SocketError) { boundAddress = address }

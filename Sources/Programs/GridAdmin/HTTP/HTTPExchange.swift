@@ -1,9 +1,9 @@
 package import GridReplication
 
-/// A request that was answered, as far as a log may tell it: without keys, values and tokens.
+/// The loggable part of an answered request, which excludes keys, values and tokens.
 package struct HTTPExchange: Hashable, Sendable {
     package let method: String
-    /// The path up to the key; `unknown` for one that leads nowhere.
+    /// The path up to the key; `unknown` for a path that matches no route.
     package let route: String
     /// The status code of the response.
     package let status: Int

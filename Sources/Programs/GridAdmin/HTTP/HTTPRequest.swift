@@ -3,7 +3,7 @@ package import GridReplication
 
 /// A request that was received whole.
 package struct HTTPRequest: Hashable, Sendable {
-    /// The header fields that anybody here looks at.
+    /// The header fields that the server reads.
     package enum Field: String, Hashable, Sendable, CaseIterable {
         case accept = "Accept"
         case authorization = "Authorization"
@@ -18,9 +18,9 @@ package struct HTTPRequest: Hashable, Sendable {
     package let method: String
     /// The path as it was sent: percent-encoded, without the query.
     package let path: Substring
-    /// The parameters of the query, decoded; of several with one name the first, and what does not decode is all name.
+    /// The decoded query parameters; the first of a repeated name wins, and an undecodable pair becomes a name with an empty value.
     package let parameters: [String: String]
-    /// The same with values that need not be text.
+    /// The query parameters with their values as bytes, which need not be UTF-8.
     let binaryParameters: [String: [UInt8]]
     package let fields: [Field: String]
     /// Which trace the client says the request belongs to.
@@ -40,7 +40,7 @@ package struct HTTPRequest: Hashable, Sendable {
         self.body = body
     }
 
-    /// The length of the body by the header; 0 if that does not tell it.
+    /// The value of `Content-Length`; 0 if it is missing or not a number.
     var announcedByteCount: Int { fields[.contentLength].flatMap { Int($0) } ?? 0 }
 
     private static func parameters<Value>(

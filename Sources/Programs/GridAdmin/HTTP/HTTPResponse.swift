@@ -1,6 +1,6 @@
 package import GridDocument
 
-/// What a client is answered.
+/// A response to an HTTP request.
 package struct HTTPResponse: Hashable, Sendable {
     /// The status codes that are used here (RFC 9110, section 15).
     package enum Status: Int, Hashable, Sendable, CaseIterable {
@@ -29,13 +29,13 @@ package struct HTTPResponse: Hashable, Sendable {
     package let status: Status
     package private(set) var fields: [Field]
     package let body: [UInt8]
-    /// In place of the body.
+    /// A streamed body, which is sent instead of `body`.
     package internal(set) var stream: HTTPStream?
 
     package init(_ status: Status, contentType: String? = nil, body: [UInt8] = []) {
         self.status = status
         self.body = body
-        // What is told here is true for a moment, and is for nobody else.
+        // Responses go stale at once and are meant for one client, so they must not be cached.
         fields = [
             Field(name: "Cache-Control", value: "no-store"),
             Field(name: "X-Content-Type-Options", value: "nosniff"),

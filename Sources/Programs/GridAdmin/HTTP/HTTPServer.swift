@@ -11,9 +11,9 @@ private import Synchronization
 ///
 /// This is the one file that touches libmicrohttpd.
 ///
-/// Memory safety: the library passes back the pointers that it was given. `Service` is retained until the library has
-/// stopped, and a `Reception` from the first line of its request until the library has told that the request is over,
-/// which it does not do while the connection is suspended. Texts end with a zero byte and are copied at once.
+/// Memory safety: the library passes back the pointers that it was given. `Service` is retained until the library has stopped,
+/// and a `Reception` from its request line until the library reports the request complete, which it does not do while the
+/// connection is suspended. Strings from the library are null-terminated and are copied at once.
 @safe package final class HTTPServer: Sendable {
     /// How often slow connections are looked for.
     private static let inspectionInterval = Duration.seconds(1)
@@ -26,7 +26,7 @@ private import Synchronization
     private let limits: HTTPLimits
     private let deadlines: ConnectionDeadlines
 
-    /// Claims the port; nobody is served yet.
+    /// Binds the port without serving requests yet.
     ///
     /// - Throws: ``SocketError`` that names the address.
     package init(at address: NodeAddress, _ limits: HTTPLimits = HTTPLimits()) throws(SocketError) {
@@ -36,16 +36,16 @@ private import Synchronization
         deadlines = ConnectionDeadlines(maximumCount: limits.maximumConnectionCount)
     }
 
-    /// How many connections were cut because they were too slow.
+    /// How many connections were closed because they were too slow.
     package var cutConnectionCount: UInt64 { deadlines.cutCount }
 
     /// Serves requests until the task is cancelled; then the port is free.
     ///
     /// - Parameters:
     ///   - budget: what large bodies count against.
-    ///   - refusal: what a request is answered before its body is read, or `nil` to go on.
-    ///   - onRefusal: is told of each request that is refused, also because it is too long.
-    ///   - response: what it is answered otherwise.
+    ///   - refusal: the response that rejects a request before its body is read, or `nil` to accept the request.
+    ///   - onRefusal: called for each rejected request, including one that is too long.
+    ///   - response: the response to an accepted request.
     /// - Throws: ``SocketError`` when the system refuses a thread or a descriptor.
     package func run(
         within budget: BufferBudget = BufferBudget(memoryLimitInBytes: 0),
@@ -53,9 +53,9 @@ private import Synchronization
         onRefusal: @escaping @Sendable (HTTPRequest, HTTPResponse) -> Void = { _, _ in },
         response: @escaping @Sendable (HTTPRequest) async -> HTTPResponse
     ) async throws(SocketError) {
-        // Not more wait than there are connections.
+        // The stream is bounded in practice, because each connection has at most one request waiting in it.
         let (receptions, incoming) = AsyncStream.makeStream(of: Reception.self)
-        // A task for it would wait where none may wait again and again, see `EventLoop.sleep(for:)`.
+        // Periodic timers run on an event loop, because a task must not sleep repeatedly; see `EventLoop.sleep(for:)`.
         let inspector = EventLoop(name: "grid-http-time")
         let uploads = UploadTurns(on: inspector, within: budget)
         let service = Service(
@@ -123,7 +123,7 @@ private import Synchronization
     }
 }
 
-/// What the callbacks work with, on the thread of the server.
+/// The state that the libmicrohttpd callbacks use, on the server's thread.
 private final class Service: Sendable {
     private let limits: HTTPLimits
     private let deadlines: ConnectionDeadlines
@@ -152,7 +152,7 @@ private final class Service: Sendable {
         return unsafe Unmanaged<Service>.fromOpaque(context).takeUnretainedValue()
     }
 
-    /// A connection was opened, or is about to be closed.
+    /// Called when a connection has been opened or is about to be closed.
     func notice(_ notification: MHD_ConnectionNotificationCode, of connection: OpaquePointer?) {
         let descriptor = unsafe cgrid_http_descriptor(connection)
         if notification == .CONNECTION_NOTIFY_STARTED {
@@ -162,14 +162,14 @@ private final class Service: Sendable {
         }
     }
 
-    /// The first line of a request is there.
+    /// Called when the request line has arrived; returns the retained `Reception` for the request.
     func begin(_ target: UnsafePointer<CChar>?, _ connection: OpaquePointer?) -> UnsafeMutableRawPointer? {
         guard let target = unsafe target, let connection = unsafe connection else { return nil }
         let reception = unsafe Reception(target: String(cString: target), on: connection)
         return unsafe Unmanaged.passRetained(reception).toOpaque()
     }
 
-    /// The header is there, then parts of the body, then the end.
+    /// Called once for the header, then for each part of the body, and once more at the end of the request.
     func receive(
         _ method: UnsafePointer<CChar>?, _ bytes: UnsafePointer<CChar>?,
         _ byteCount: UnsafeMutablePointer<Int>?, _ connection: OpaquePointer?, _ reception: Reception
@@ -184,7 +184,7 @@ private final class Service: Sendable {
             return .YES
         }
         grant(limits.transferTimeout, to: unsafe cgrid_http_descriptor(connection), isIdle: false)
-        // Busy connections take turns with those that wait to be accepted.
+        // At the connection limit, close this connection after the response, so that a waiting client can be accepted.
         reception.endsConnection = deadlines.isFull
         if !reception.hasHeader {
             unsafe reception.readHeader(method: String(cString: method))
@@ -207,7 +207,7 @@ private final class Service: Sendable {
         return .YES
     }
 
-    /// Keeps a part of a body; when it is too much, keeps none and remembers why.
+    /// Stores a part of a body; if that exceeds a limit, drops the whole body and records the refusal.
     private func hold(_ part: UnsafeRawBufferPointer, for reception: Reception) {
         guard reception.refusal == nil else { return }
         let held = heldByteCount.wrappingAdd(part.count, ordering: .relaxed).newValue
@@ -221,7 +221,7 @@ private final class Service: Sendable {
         }
     }
 
-    /// Counts a large body against the budget; the rest of it waits for a turn.
+    /// Counts a large body against the buffer budget, and suspends the upload until it is its turn to be read.
     private func pace(_ reception: Reception) {
         let byteCount = reception.request.body.count
         if let upload = reception.upload {
@@ -241,7 +241,7 @@ private final class Service: Sendable {
         reception.refusal = response
     }
 
-    /// The response was sent, or the connection is lost.
+    /// Called when the response has been sent or the connection is lost.
     func complete(
         _ connection: OpaquePointer?, _ reception: UnsafeMutablePointer<UnsafeMutableRawPointer?>?
     ) {
@@ -260,20 +260,20 @@ private final class Service: Sendable {
 
 /// A request on its way in, and the place for its response.
 ///
-/// Confined to the thread of the server until the connection is suspended; from then on to whoever answers, until it is
-/// resumed.
+/// Confined to the server's thread until the connection is suspended, and then to the code that answers or resumes it, until it
+/// is resumed.
 @safe private final class Reception: @unchecked Sendable {
-    // `@unchecked Sendable`: one thread at a time has it; the stream and the library's lock order them.
+    // `@unchecked Sendable`: one thread at a time uses it; the `AsyncStream` and libmicrohttpd's lock order the accesses.
 
     private(set) var request: HTTPRequest
     private(set) var hasHeader = false
     /// Whether there was a response, sent or not.
     private(set) var isAnswered = false
-    /// What the client is told instead of what it asks for.
+    /// The error response, if the request is rejected.
     var refusal: HTTPResponse?
     /// Whether the connection is closed after the response.
     var endsConnection = false
-    /// There is one for a large body.
+    /// The upload's place in the queue for reading; set only for a large body.
     var upload: UploadTurns.Upload?
     private var stream: (buffer: StreamBuffer, onProgress: @Sendable (Int32) -> Void)?
     private let target: String
@@ -303,12 +303,12 @@ private final class Service: Sendable {
     }
 
     func append(_ part: UnsafeRawBufferPointer) {
-        // Not before its turn, because the heap would hand out memory that is resident.
+        // Reserve only once the upload has its turn, because the allocator may return memory that is already resident.
         if let upload { request.body.reserveCapacity(upload.announcedByteCount) }
         unsafe request.body.append(contentsOf: part)
     }
 
-    /// Returns how long the body was.
+    /// Frees the body and returns its length.
     func dropBody() -> Int {
         defer { request.body = [] }
         return request.body.count
@@ -325,7 +325,7 @@ private final class Service: Sendable {
         resume()
     }
 
-    /// The same with a body from `buffer`; `onProgress` is given the descriptor whenever the client has room for more.
+    /// Responds with a body streamed from `buffer`; `onProgress` gets the descriptor whenever the client has room for more.
     func answer(
         _ response: HTTPResponse, from buffer: StreamBuffer, onProgress: @escaping @Sendable (Int32) -> Void
     ) {
@@ -356,7 +356,7 @@ private final class Service: Sendable {
         stream?.onProgress(unsafe cgrid_http_descriptor(connection))
         let bytes = stream?.buffer.read(upTo: room.count) {
             suspend()
-            // A suspended connection is not closed.
+            // Safe to resume later, because libmicrohttpd does not close a suspended connection.
             return { [self] in resume() }
         }
         guard let bytes else { return -1 }
@@ -364,7 +364,7 @@ private final class Service: Sendable {
         return bytes.count
     }
 
-    /// Has the response sent; without memory for it the connection ends.
+    /// Queues the response for sending; returns `.NO`, which closes the connection, if memory runs out.
     func queue(_ response: HTTPResponse) -> MHD_Result {
         let message = unsafe response.body.withUnsafeBytes { bytes in
             unsafe cgrid_http_response(bytes.baseAddress, bytes.count)
@@ -377,7 +377,7 @@ private final class Service: Sendable {
         guard let message = unsafe message else { return .NO }
         defer { unsafe MHD_destroy_response(message) }
         for field in response.fields { unsafe MHD_add_response_header(message, field.name, field.value) }
-        // The texts are copied.
+        // Safe because libmicrohttpd copies the strings.
         if endsConnection { unsafe MHD_add_response_header(message, "Connection", "close") }
         return unsafe MHD_queue_response(connection, UInt32(response.status.rawValue), message)
     }

@@ -2,7 +2,7 @@ private import GridCollections
 
 /// A body that is written while it is sent, such as server-sent events.
 package final class HTTPStream: Hashable, Sendable {
-    /// What is sent now and then to an idle client, so that its absence is noticed.
+    /// The keep-alive bytes that are sent periodically on an idle stream, so that a disconnected client is noticed.
     let filler: [UInt8]
     /// Writes the body, which ends when it returns; it is cancelled when the client is gone.
     let produce: @Sendable (StreamBuffer) async -> Void
@@ -23,7 +23,7 @@ final class StreamBuffer: Sendable {
         var bytes: ArraySlice<UInt8> = []
         var isEnded = false
         var writer: CheckedContinuation<Void, Never>?
-        /// Wakes the reader, while it sleeps.
+        /// Wakes the reader; set only while the reader sleeps.
         var wakeReader: (@Sendable () -> Void)?
     }
 
@@ -32,7 +32,7 @@ final class StreamBuffer: Sendable {
 
     private let state = Locked(State())
 
-    /// For one task at a time; returns `false` when nobody reads any more.
+    /// Appends bytes, for one task at a time; returns `false` once the stream has ended, as it does when the client disconnects.
     func write(_ bytes: [UInt8]) async -> Bool {
         await withTaskCancellationHandler {
             await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
@@ -51,7 +51,7 @@ final class StreamBuffer: Sendable {
         return state.withLock { !$0.isEnded }
     }
 
-    /// Writes `filler` if nothing else is to be sent; returns `false` when nobody reads any more.
+    /// Writes `filler` if nothing else is waiting to be sent; returns `false` once the stream has ended.
     func keepAlive(with filler: [UInt8]) -> Bool {
         state.withLock { state in
             if state.bytes.isEmpty { state.bytes = filler[...] }
@@ -60,7 +60,7 @@ final class StreamBuffer: Sendable {
         }
     }
 
-    /// Nothing more is written; what is there can still be read.
+    /// Ends the stream; buffered bytes can still be read.
     func end() {
         let writer = state.withLock { state in
             state.isEnded = true

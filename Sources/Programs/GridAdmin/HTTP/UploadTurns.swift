@@ -1,7 +1,7 @@
 import GridCollections
 import GridRuntime
 
-/// Has the large bodies of HTTP requests take the ``GridRuntime/ReadTurns`` of a loop, from the thread of the server.
+/// Lets the HTTP server's thread queue large request bodies in the ``GridRuntime/ReadTurns`` of an event loop.
 ///
 /// The server cannot wait for the loop after each part of a body, so every large upload waits for one turn at its beginning.
 final class UploadTurns: @unchecked Sendable {
@@ -12,7 +12,7 @@ final class UploadTurns: @unchecked Sendable {
         // `@unchecked Sendable`: the claim is used on the loop only.
 
         fileprivate let claim = ReadTurns.Claim()
-        /// The length of the body, or 0 if the client has not told it.
+        /// The length of the body, or 0 if the client sent no `Content-Length`.
         let announcedByteCount: Int
 
         init(announcedByteCount: Int) { self.announcedByteCount = announcedByteCount }
@@ -58,7 +58,7 @@ final class UploadTurns: @unchecked Sendable {
         }
     }
 
-    /// The request has been answered, or its connection is lost.
+    /// Releases the upload's claim after its request has been answered or its connection is lost.
     func end(_ upload: Upload) { loop.submit { [self] in turns.remove(upload.claim) } }
 
     /// Resumes all uploads, and suspends no more: the server cannot stop with suspended connections.

@@ -1,13 +1,13 @@
 /// How long to wait until metrics are sent again.
 ///
-/// A collector that is busy or away is asked again soon, and then less and less often. Nothing is lost by that: every message has
-/// the numbers since the start. Source: OpenTelemetry Protocol 1.0, "OTLP/HTTP Response" and "OTLP/HTTP Throttling".
+/// The export to a busy or unreachable collector is retried with exponential backoff. No counts are lost, because every message
+/// has the totals since the start. Source: OpenTelemetry Protocol 1.0, "OTLP/HTTP Response" and "OTLP/HTTP Throttling".
 struct ExportPacing {
     enum Outcome: Equatable {
         case taken
-        /// Nobody answered, or the collector cannot take anything at the moment; it may say for how long.
+        /// The collector did not answer or is temporarily unavailable; the duration is its `Retry-After`, if it sent one.
         case postponed(Duration?)
-        /// The collector will not have this, and would not have it a second time.
+        /// The collector rejected the message, and a retry would not help.
         case refused
 
         init(status: Int, pause: Duration?) {
@@ -19,10 +19,10 @@ struct ExportPacing {
         }
     }
 
-    /// The pause before the first repetition, which doubles with each further one.
+    /// The pause before the first retry, which doubles with each further one.
     private static let firstPause = Duration.seconds(1)
 
-    /// The pause between messages that are taken; no other one is longer, unless the collector asks for it.
+    /// The pause after an accepted message, and the longest pause unless the collector asks for a longer one.
     let interval: Duration
     private var nextPause = Self.firstPause
 
@@ -30,9 +30,9 @@ struct ExportPacing {
         self.interval = interval
     }
 
-    /// The pause after a message that ended so.
+    /// The pause before the next message, given the outcome of the last one.
     ///
-    /// `share`, from 0 to 1, spreads the repetitions of many nodes over half of the pause.
+    /// `share`, from 0 to 1, is the jitter: it spreads the retries of many nodes over the second half of the pause.
     mutating func pause(after outcome: Outcome, share: Double) -> Duration {
         switch outcome {
         case .taken, .refused:

@@ -2,7 +2,7 @@ import GridCache
 private import GridMonitoring
 
 extension Metric {
-    /// Every series is there from the start, so that `rate` sees a first error.
+    /// The command metrics, whose series all exist from the start so that Prometheus's `rate` sees a first error.
     static let commands = [
         Metric(
             .histogram, "gridcache_command_duration_seconds", by: "family",

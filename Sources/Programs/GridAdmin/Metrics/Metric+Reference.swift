@@ -1,7 +1,7 @@
 import GridCache
 
 extension Metric {
-    /// The article about all metrics.
+    /// The manual's reference page of all metrics, in Markdown.
     package static var referenceText: String {
         let rows = all.map { metric in
             let labels = metric.labels.isEmpty ? "" : metric.labels.map { "`\($0)`" }.joined(separator: ", ")

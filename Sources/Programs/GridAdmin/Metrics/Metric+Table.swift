@@ -3,13 +3,13 @@ private import GridDeterminism
 private import GridMonitoring
 private import GridRuntime
 
-/// A metric that `/metrics` tells.
+/// A metric that `/metrics` exposes.
 package typealias Metric = MetricDefinition<MetricSnapshot>
 
 // The metrics of the ports and of the process.
 
 extension Metric {
-    /// Every metric, in the order of the answers and of the reference.
+    /// Every metric, in the order in which `/metrics` and the reference page list them.
     package static let all: [Metric] = ofMember + clients + commands + http + process
 
     private static let ofMember: [Metric] = MemberMetric.all.map { $0.reading(\.member) }

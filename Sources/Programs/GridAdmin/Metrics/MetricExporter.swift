@@ -6,9 +6,9 @@ private import GridHTTPClient
 private import GridLink
 package import GridRuntime
 
-/// Sends the metrics of a node to a collector of OpenTelemetry, again and again.
+/// Periodically sends the metrics of a node to an OpenTelemetry collector.
 package final class MetricExporter: Sendable {
-    /// How long a collector may take to answer; the end of the program waits for that.
+    /// How long a collector may take to answer; the program's exit may be delayed by this long.
     private static let timeout = Duration.seconds(5)
 
     private let url: String
@@ -26,18 +26,18 @@ package final class MetricExporter: Sendable {
         self.parse = parse
     }
 
-    /// Sends these lines in the header from now on.
+    /// Replaces the header fields that are sent with each export.
     package func adopt(_ fields: [String]) { self.fields.withLock { $0 = fields } }
 
     /// Sends until the task is cancelled.
     ///
-    /// `observer` is told why the collector does not take everything, once, and `nil` when it does again.
+    /// `observer` is called with the reason when exports start to fail, and with `nil` when they succeed again.
     ///
     /// - Throws: ``SocketError`` when the system refuses a thread.
     package func run(
         for node: AdministeredNode, with server: AdminServer?, observer: @Sendable (String?) -> Void
     ) async throws(SocketError) {
-        // Waiting for a collector must not keep a thread from others.
+        // The HTTP call blocks, so it gets a thread of its own.
         let loop = EventLoop(name: "grid-metrics")
         try loop.start()
         defer { loop.stop() }
@@ -58,7 +58,7 @@ package final class MetricExporter: Sendable {
         } while await loop.sleep(for: pacing.pause(after: outcome, share: .random(in: 0...1)))
     }
 
-    /// Sends the numbers once; returns what came of it, and why nothing did.
+    /// Exports the metrics once; returns the outcome, and a description of the problem if there was one.
     private func send(_ document: OTLPDocument, on loop: EventLoop) async -> (ExportPacing.Outcome, String?) {
         var call = HTTPCall(
             "POST", url, fields: ["Content-Type: application/json"] + fields.withLock { $0 },

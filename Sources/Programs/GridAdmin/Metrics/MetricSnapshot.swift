@@ -3,7 +3,7 @@ import GridDeterminism
 import GridMonitoring
 import GridRuntime
 
-/// Everything that `/metrics` tells, as of one moment.
+/// Everything that `/metrics` reports, as of one moment.
 package struct MetricSnapshot: Sendable {
     var version: String
     var startedAt: WallTime

@@ -4,7 +4,7 @@ import GridDriver
 import GridMonitoring
 import GridRuntime
 
-/// Where the numbers come from that `/metrics` tells, and that are sent to a collector.
+/// Gathers the metrics that `/metrics` exposes and that are sent to a collector.
 struct MetricSource: Sendable {
     let node: AdministeredNode
     /// What the HTTP port has answered; `nil` when there is none.

@@ -7,7 +7,7 @@ import GridDocument
 /// They have the names and labels that Prometheus gets. Source: OpenTelemetry Protocol 1.0, `metrics.proto`; whole numbers of 64 bits
 /// are texts in JSON.
 struct OTLPDocument {
-    /// Every count is that since the start.
+    /// `AGGREGATION_TEMPORALITY_CUMULATIVE`: every count is a total since the start.
     private static let cumulative = DocumentValue.number(2)
 
     let snapshot: MetricSnapshot
@@ -75,7 +75,7 @@ struct OTLPDocument {
                 number.contains(".") ? .init("asDouble", .literal(number)) : .init("asInt", .text(number))
             ]
         case .histogram(let histogram):
-            // Prometheus counts everything up to a bound, OpenTelemetry what lies between two.
+            // Prometheus buckets are cumulative; an OpenTelemetry bucket counts only the samples between two bounds.
             let upTo = histogram.buckets.map(\.count) + [histogram.count]
             let counts = zip(upTo, [0] + upTo).map { $0 - min($0, $1) }
             return [

@@ -6,7 +6,7 @@ import GridIdentity
 import GridLink
 import GridMembership
 
-/// What `/v1/cluster` tells: who takes part, as this node sees it, and what has changed lately.
+/// The response of `/v1/cluster`: the members as this node sees them, and the recent membership changes.
 struct ClusterReport {
     let cache: GridCache
     let version: String
@@ -15,7 +15,7 @@ struct ClusterReport {
     let startedAt: WallTime
     let now: WallTime
     let history: [EventHistory.Entry]
-    /// Only on request, because a silent member delays it.
+    /// Included only for `?sync=true`, because a member that does not answer delays the response.
     var sync: SyncReport?
 
     var document: DocumentValue {

@@ -4,7 +4,7 @@ import GridIdentity
 import GridMembership
 import GridRuntime
 
-/// What changed among the members lately, for those who ask later.
+/// The recent membership changes, kept for later requests.
 final class EventHistory: Sendable {
     struct Entry: Sendable {
         let time: WallTime
@@ -19,7 +19,7 @@ final class EventHistory: Sendable {
     /// In the order in which they happened.
     var entries: [Entry] { state.withLock { $0 } }
 
-    /// The names of those who left on purpose after `start`.
+    /// The names of the members that have left gracefully since `start`.
     func departures(since start: WallTime) -> Set<String> {
         Set(
             entries.compactMap { entry in

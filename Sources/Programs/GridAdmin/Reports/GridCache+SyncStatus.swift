@@ -6,7 +6,7 @@ extension GridCache {
     var syncStatuses: [MemberSyncStatus]? {
         get async {
             await withCheckedContinuation { continuation in
-                // The host answers every question exactly once, when it is shut down too.
+                // Safe to use a continuation, because the host calls back exactly once, even when it is shut down.
                 host.perform(.syncStatus) { result in
                     switch result {
                     case .success(let findings): continuation.resume(returning: findings.syncStatuses)

@@ -9,20 +9,20 @@ import GridNode
 import GridReplication
 import GridRuntime
 
-/// What `/v1/load` tells: the figures of each live member, their sums, and the round trips between zones.
+/// The response of `/v1/load`: the figures of each live member, their sums, and the round trips between zones.
 struct LoadReport {
     /// One live member.
     struct Row {
         let node: NodeID
         let zone: String
-        /// `nil` when it is silent.
+        /// `nil` when the member has not answered.
         var answer: MemberAnswer?
         var answeredAt = WallTime(milliseconds: 0)
 
         var load: MemberLoad? { if case .load(let load) = answer { load } else { nil } }
     }
 
-    /// How long members are waited for, however long `read_timeout` is.
+    /// The timeout for the members' answers, independent of `read_timeout`.
     private static let patience = Duration.seconds(2)
 
     var rows: [Row]
@@ -72,7 +72,7 @@ struct LoadReport {
     }
 
     private func fields(of program: MemberHealth.Program, answeredAt: WallTime) -> [DocumentValue.Field] {
-        // The member has read its clock between the question and the answer, so its offset is at least this.
+        // The member read its clock between the request and the answer, so its offset is at least the distance from that interval.
         let time = Int64(clamping: program.wallMilliseconds)
         let nearest = min(max(time, Int64(askedAt.milliseconds)), Int64(answeredAt.milliseconds))
         let expiry = program.certificateExpiryInMilliseconds
@@ -88,7 +88,7 @@ struct LoadReport {
         ]
     }
 
-    /// The figures have the names of `/v1/stats`.
+    /// The summed figures, under the names that `/v1/stats` uses.
     private static func sums(of loads: [MemberLoad]) -> [DocumentValue.Field] {
         func sum(_ name: String, _ figure: (MemberLoad) -> UInt64) -> DocumentValue.Field {
             DocumentValue.Field(name, .number(loads.reduce(UInt64.zero) { $0 &+ figure($1) }))
@@ -103,14 +103,14 @@ struct LoadReport {
 }
 
 extension LoadReport {
-    /// Asks all members side by side, so that silent ones cost one timeout together.
+    /// Asks all members concurrently, so that unresponsive ones cost only one timeout in total.
     init(of cache: GridCache) async {
         let host = cache.host
         let live = host.overview.members.filter { $0.state == .alive || $0.state == .suspect }
         self.init(rows: live.map { Row(node: $0.id, zone: $0.zone) }, askedAt: SystemClock().wall)
         let (answers, answered) = AsyncStream.makeStream(of: (Int, MemberAnswer?).self)
         for (index, member) in live.enumerated() {
-            // A node that does not serve asks nobody, but knows its own figures.
+            // Read this node's figures directly, because a node that is not serving yet cannot send requests.
             guard !member.id.name.hasSameBytes(as: cache.memberName) else {
                 answered.yield((index, .load(host.replica.load)))
                 continue

@@ -6,14 +6,14 @@ import GridIdentity
 import GridReplication
 import GridRuntime
 
-/// What `/v1/owners/KEY` tells: where a key is kept, and what each of its owners holds.
+/// The response of `/v1/owners/KEY`: where a key is kept, and what each of its owners holds.
 struct OwnersReport {
     let slot: Int
     let copies: [(owner: NodeID, answer: CacheAnswer)]
     let members: [GridCache.Member]
     let now: WallTime
 
-    /// Looks a key up; the parameter `database`, formerly `key_space`, names the one that Redis clients select.
+    /// Looks a key up; the parameter `database`, formerly `key_space`, is the number that Redis clients pass to `SELECT`.
     static func response(
         to request: HTTPRequest, encodedKey: Substring, at node: AdministeredNode
     ) async -> HTTPResponse {
@@ -47,7 +47,7 @@ struct OwnersReport {
             ] + fields(of: answer))
     }
 
-    /// An owner that does not answer is told from one that holds nothing.
+    /// Describes an owner's copy: `unknown` if the owner did not answer, `nothing` if it has no entry.
     private func fields(of answer: CacheAnswer) -> [DocumentValue.Field] {
         switch answer {
         case .found(let entry) where entry.isRemoved:

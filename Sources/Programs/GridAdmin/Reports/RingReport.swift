@@ -5,7 +5,7 @@ extension GridCache.Ring {
     /// How much of the ring a member has.
     struct Share {
         var ownedSlotCount = 0
-        /// The slots for which the member is asked first.
+        /// The slots of which the member is the primary.
         var primarySlotCount = 0
     }
 
@@ -21,7 +21,7 @@ extension GridCache.Ring {
         }
     }
 
-    /// What `/v1/ring` tells: each section is its first slot, its last one, and its owners as positions in `members`.
+    /// The response of `/v1/ring`: each section is its first slot, its last one, and its owners as positions in `members`.
     var document: DocumentValue {
         .map([
             .init("ring", .text(String(fingerprint, radix: 16))),

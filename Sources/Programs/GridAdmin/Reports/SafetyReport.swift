@@ -4,10 +4,10 @@ import GridIdentity
 import GridLink
 import GridReplication
 
-/// What `/v1/safe-to-stop` tells: whether the node can be stopped in good order without any key losing copies for it.
+/// The response of `/v1/safe-to-stop`: whether the node can be stopped gracefully without any key losing replicas.
 ///
-/// A node that is told to stop hands over first. That keeps every key at its number of copies if the others are complete: each of
-/// them has received all that it owns, goes by the same ring, and stays.
+/// A node that is asked to stop hands off its slots first. That preserves every key's replica count if each other member has
+/// synced all its slots, uses the same placement, and is not leaving.
 struct SafetyReport {
     /// The node that is to be stopped.
     let nodeName: String
@@ -16,7 +16,7 @@ struct SafetyReport {
     let syncStatuses: [MemberSyncStatus]?
     /// How many copies each key is to have.
     let replicaCount: Int
-    /// Who left lately, as in a rolling upgrade, and probably comes back.
+    /// The members that left recently, as in a rolling upgrade, and will probably return.
     var latestLeavers: Set<String> = []
     /// About how long the handoff will take.
     var leaveTime = Duration.zero
@@ -37,7 +37,7 @@ struct SafetyReport {
         members.filter { $0.name != nodeName && !$0.isOnTrial && [.alive, .suspected].contains($0.state) }
     }
 
-    /// Who would hold copies if it had not failed or left.
+    /// The members that would hold replicas if they had not failed or recently left.
     private var absent: [GridCache.Member] {
         members.filter { member in
             member.name != nodeName
@@ -45,7 +45,7 @@ struct SafetyReport {
         }
     }
 
-    /// Why keys would have fewer copies than if everybody but this node took part.
+    /// Why keys would have fewer replicas than if all members but this node were live; empty if they would not.
     private var shortage: [String] {
         guard others.count < min(replicaCount, others.count + absent.count) else { return [] }
         let reasons = absent.map { "'\($0.name)' has \($0.state == .dead ? "failed" : "left")" }
@@ -76,7 +76,7 @@ struct SafetyReport {
         if syncStatus.hasOverflow {
             return "'\(member.node.name)' has writes that another owner has missed; try again shortly"
         }
-        // What the node itself lacks, the others have.
+        // The remaining checks do not apply to the node being stopped: the other owners have whatever it lacks.
         guard member.node.name != nodeName else { return nil }
         if syncStatus.lacksCopies {
             return "'\(member.node.name)' has refused replicas because it is out of memory"
@@ -100,7 +100,7 @@ extension SafetyReport {
 }
 
 extension GridCache {
-    /// Why this member should not be stopped now, as `/v1/safe-to-stop` tells.
+    /// Why this member should not be stopped now, as `/v1/safe-to-stop` reports it.
     package var obstaclesToStopping: [String] {
         get async { await SafetyReport(of: self).obstacles }
     }

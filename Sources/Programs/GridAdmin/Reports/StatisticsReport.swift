@@ -5,9 +5,9 @@ import GridMonitoring
 import GridRuntime
 import GridStore
 
-/// What `/v1/stats` tells: what the node holds and has done since it started.
+/// The response of `/v1/stats`: what the node holds and has done since it started.
 struct StatisticsReport {
-    /// How many keys are named.
+    /// How many hot keys are listed.
     static let hotKeyCount = 20
 
     let cache: GridCache.Statistics
@@ -58,7 +58,7 @@ struct StatisticsReport {
         ])
     }
 
-    /// Keys are bytes: `path` has all of them, `key` what is text.
+    /// Describes a hot key; `path` preserves its exact bytes, whereas `key` replaces invalid UTF-8.
     private static func document(of hotKey: HotKey) -> DocumentValue {
         let name = hotKey.key
         let (key, space) = (KeySpace.key(named: name), KeySpace(of: name.span))

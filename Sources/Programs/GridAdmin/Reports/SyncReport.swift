@@ -16,7 +16,7 @@ struct SyncReport {
         ])
     }
 
-    /// A sentence for each reason to think otherwise, silent members first.
+    /// A sentence for each reason why replicas may be missing, starting with the members that did not answer.
     var obstacles: [String] {
         guard !isNew else { return ["the cluster is new, and confirms its slots within about 10 s"] }
         let own = (rows.filter { $0.answer == nil } + rows.filter { $0.answer != nil }).compactMap(
@@ -26,7 +26,7 @@ struct SyncReport {
         return own.isEmpty && !isPlaced ? ["the members do not agree on the placement yet"] : own
     }
 
-    /// Members that start together wait for a handoff that nobody has to make.
+    /// Whether no member has ever been synced: members that start together wait for a handoff that none of them has to make.
     private var isNew: Bool { syncStatuses.count == rows.count && !syncStatuses.contains(where: \.wasSynced) }
 
     private var syncStatuses: [SyncStatus] { rows.compactMap { $0.load?.health?.syncStatus } }

@@ -1,14 +1,14 @@
-/// Who may ask what at the HTTP port.
+/// Decides which requests the HTTP port accepts.
 package struct AccessPolicy: Sendable {
-    /// What probes ask, which have no token, and the page that asks people for theirs; neither tells anything about entries.
+    /// The paths that need no token: the probes, and the dashboard page that prompts for the token; none of them reveals entries.
     static let openPaths: Set<Substring> = ["/", "/livez", "/readyz"]
 
-    /// What clients have to show; `nil` when everybody may ask everything.
+    /// The bearer token that clients must send; `nil` when no token is required.
     private let token: [UInt8]?
-    /// Names of this node, and domains of which every name may be one, with a dot in front.
+    /// The allowed host names; one with a leading dot allows every name in that domain.
     private let hostNames: [String]
 
-    /// Without a token, the port may be asked under `hostNames`, besides addresses and names that nobody can buy.
+    /// Creates a policy; without a token, `Host` must be an IP address, a name that cannot be publicly registered, or in `hostNames`.
     ///
     /// - Precondition: the token is not empty.
     package init(token: [UInt8]? = nil, hostNames: [String] = []) {
@@ -17,7 +17,7 @@ package struct AccessPolicy: Sendable {
         self.hostNames = hostNames.map { $0.lowercased() }
     }
 
-    /// What the client is told instead of an answer; `nil` when it may have one.
+    /// The error response for a request that is not allowed; `nil` if it is allowed.
     func refusal(of request: HTTPRequest) -> HTTPResponse? {
         guard !Self.openPaths.contains(request.path) else { return nil }
         guard let token else { return refusalOfForeignName(request) }
@@ -31,11 +31,11 @@ package struct AccessPolicy: Sendable {
         return nil
     }
 
-    /// Without a token the port trusts whoever reaches it, but not the web pages that their browsers show.
+    /// Guards against DNS rebinding when no token is set.
     ///
-    /// A page can have its own name resolved to this machine, and then ask here as if it were at home; the name that the
-    /// browser sends gives it away. Addresses, names without a dot and those of clusters cannot be
-    /// bought.
+    /// A web page can make its own domain resolve to this machine, and the browser then treats the port as the page's origin. The
+    /// `Host` header reveals that. IP addresses, names without a dot and cluster-internal names are allowed, since an attacker
+    /// cannot register them.
     private func refusalOfForeignName(_ request: HTTPRequest) -> HTTPResponse? {
         let host = request.fields[.host] ?? ""
         let name = host.hasPrefix("[") ? "" : host.prefix { $0 != ":" }.lowercased()
@@ -50,7 +50,7 @@ package struct AccessPolicy: Sendable {
         )
     }
 
-    /// Compares in a time that does not tell how many bytes are right.
+    /// Compares in constant time, so that the timing does not reveal how many bytes match.
     private static func areEqual(_ left: [UInt8], _ right: [UInt8]) -> Bool {
         guard left.count == right.count else { return false }
         return zip(left, right).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0

@@ -7,7 +7,7 @@ import Synchronization
 ///
 /// Source: WHATWG HTML Living Standard, section 9.2.
 final class ChangeRoute: Sendable {
-    /// One of the limited number of streams; it is free again when nothing holds it.
+    /// Counts one stream against the limit for as long as this object lives.
     private final class Seat: Sendable {
         private let route: ChangeRoute
 
@@ -66,7 +66,7 @@ final class ChangeRoute: Sendable {
         return response
     }
 
-    /// A browser's `EventSource` never connects again after any status but 200, so it is told in a stream to come back.
+    /// Refuses a request; a browser's `EventSource` never reconnects after a status other than 200, so it gets a `retry` event, not a 503.
     private static func refusal(of request: HTTPRequest, _ status: HTTPResponse.Status, _ reason: String)
         -> HTTPResponse
     {
@@ -102,7 +102,7 @@ final class ChangeRoute: Sendable {
         return Array("id: \(token)\nevent: \(kind)\ndata: \(data.jsonLine)\n\n".utf8)
     }
 
-    /// Bytes that are not UTF-8 go under another name.
+    /// A JSON field for the bytes; invalid UTF-8 is percent-encoded and gets the name `NAME_percent_encoded`.
     private static func field(_ name: String, _ bytes: [UInt8]) -> DocumentValue.Field {
         String(validating: bytes, as: UTF8.self).map { .init(name, .text($0)) }
             ?? .init("\(name)_percent_encoded", .text(PercentCoding.segment(bytes)))

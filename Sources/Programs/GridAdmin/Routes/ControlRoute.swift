@@ -2,7 +2,7 @@ import GridDocument
 
 /// What an operator changes about a running node.
 ///
-/// All of it takes PUT or DELETE: the browser of somebody who may ask here sends these for no page of another origin.
+/// Every change requires PUT or DELETE, which browsers do not send across origins without permission. That prevents request forgery.
 struct ControlRoute {
     static let paths: Set<Substring> = ["/v1/drain", "/v1/log-level", "/v1/leave"]
 
@@ -47,7 +47,7 @@ struct ControlRoute {
 }
 
 extension HTTPResponse {
-    /// The methods that there are, for a client that used another one.
+    /// A 405 response that lists the allowed methods.
     static func notAllowed(_ line: String, _ methods: String) -> HTTPResponse {
         .text(.methodNotAllowed, line).with("Allow", methods)
     }

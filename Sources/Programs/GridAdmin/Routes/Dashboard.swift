@@ -1,8 +1,8 @@
-/// The page at `/`: it needs nothing but the node that serves it, and asks that for everything it shows.
+/// The page at `/`, which is self-contained and fetches all its data from the node that serves it.
 ///
 /// Its parts are readable files beside this one.
 package enum Dashboard {
-    /// Nothing from elsewhere, and in nobody's frame: whoever is shown the page can look up entries.
+    /// Forbids external resources and framing, because the page can look up entries.
     private static let policy =
         "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:; connect-src 'self'; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'"

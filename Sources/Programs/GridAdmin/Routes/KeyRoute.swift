@@ -17,7 +17,7 @@ struct KeyRoute {
         guard let key = PercentCoding.bytes(encodedKey), !encodedKey.contains("/") else {
             return .text(.badRequest, "the key is not percent-encoded: '/' is %2F, and '%' is %25")
         }
-        // A parameter that is mistyped must not let an entry live for ever.
+        // Reject unknown parameters, so that a mistyped `ttl` does not store an entry that never expires.
         if let name = request.parameters.keys.first(where: {
             Self.parameters[request.method]?.contains($0) != true
         }) {
@@ -107,7 +107,7 @@ private enum Precondition {
     case present
     /// The value is still this one: `If-Match: "VERSION"`.
     case version(EntryVersion)
-    /// Something else, which nobody decides here.
+    /// A precondition that this server does not support.
     case unknown
 
     init(_ request: HTTPRequest) {
@@ -123,7 +123,7 @@ private enum Precondition {
 }
 
 extension HTTPResponse {
-    /// An entry was changed, unless the precondition did not hold and there is no version.
+    /// The response to a change: 204 with the new version, or 412 if `version` is `nil` because the precondition failed.
     fileprivate static func stored(_ version: EntryVersion?) -> HTTPResponse {
         guard let version else {
             return .text(.preconditionFailed, "precondition failed; nothing was changed")
@@ -141,7 +141,7 @@ extension HTTPResponse {
 }
 
 extension GridCacheError {
-    /// Whether the client, or the state of the cluster, is the reason.
+    /// The HTTP status for this error: 4xx if the client caused it, and 5xx if the state of the cluster did.
     var status: HTTPResponse.Status {
         switch self {
         case .invalidKey, .notText, .notAnInteger, .integerOverflow, .undecodable, .invalidTags, .notAString:

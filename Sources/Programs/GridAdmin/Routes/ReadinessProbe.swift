@@ -13,7 +13,7 @@ final class ReadinessProbe: Sendable {
 
     func announceEnd() { isEnding.store(true, ordering: .relaxed) }
 
-    /// Whether an operator wants nobody to send anything new here; the node serves as before.
+    /// Whether an operator has drained the node; it then reports itself as not ready but keeps serving.
     var isDrained: Bool {
         get { drained.load(ordering: .relaxed) }
         set { drained.store(newValue, ordering: .relaxed) }
@@ -21,7 +21,7 @@ final class ReadinessProbe: Sendable {
 
     /// Why the node should not be sent requests; `nil` when it should.
     ///
-    /// As long as it has not received what it owns, the other members are asked whether there is anything to receive.
+    /// Until this node has synced its slots, it asks the other members whether they have anything to hand off.
     func obstacle(of cache: GridCache) async -> String? {
         if let refusal = cache.host.overview.refusal, !isEnding.load(ordering: .relaxed) {
             return "the seed \(refusal.seed) refuses this node: \(refusal.reason.explanation)"
@@ -36,25 +36,25 @@ final class ReadinessProbe: Sendable {
         guard obstacle != nil, cache.statistics.isReady, !wasSynchronised.load(ordering: .relaxed) else {
             return obstacle
         }
-        // The members that it has found so far cannot speak for those in another zone.
+        // While this node is still discovering members, the known ones cannot answer for those in another zone.
         guard !cache.host.overview.isFindingMembers else { return obstacle }
         note(await cache.syncStatuses)
         return self.obstacle(cache.statistics)
     }
 
-    /// Learns what all members say, if they do.
+    /// Marks this node as synced if all members have answered and none of them has ever been synced.
     ///
-    /// Members that start together wait for what others might hand over to them; when none of them has ever had anything, there
-    /// is nothing to wait for.
+    /// Members that start together each wait for a handoff from the others. If none of them has ever held data, there is nothing
+    /// to wait for.
     func note(_ syncStatuses: [MemberSyncStatus]?) {
         guard let syncStatuses, !syncStatuses.contains(where: \.syncStatus.wasSynced) else { return }
         wasSynchronised.store(true, ordering: .relaxed)
     }
 
-    /// What the node knows by itself.
+    /// Why the node is not ready, judged from its own state alone; `nil` if it is ready.
     ///
-    /// What it owns has to be here once. Later changes of ownership do not matter: other owners are asked meanwhile, and a
-    /// whole cluster must not become unready because one member has gone.
+    /// The node must have synced all its slots once. Later changes of ownership do not matter: other owners answer meanwhile, and
+    /// a whole cluster must not become unready because one member has gone.
     func obstacle(_ statistics: GridCache.Statistics) -> String? {
         if isEnding.load(ordering: .relaxed) { return "the node is shutting down" }
         if isDrained { return "the node is drained" }

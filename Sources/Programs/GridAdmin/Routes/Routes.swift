@@ -6,15 +6,15 @@ import GridNode
 import GridRuntime
 import GridStore
 
-/// Finds the answer to each request.
+/// Dispatches each request to its route.
 struct Routes: Sendable {
     /// How long the threads of the node may take to show that they are alive.
     private static let pulseLimit = Duration.seconds(5)
-    /// Who left that long ago is not expected back.
+    /// A member that left longer ago than this is not expected back.
     private static let longestRestart = Duration.seconds(600)
-    /// What a key or a name follows.
+    /// The path prefixes that are followed by a key or a name.
     static let pathsOfKeys = ["/v1/keys/", "/v1/owners/", "/v1/tags/", "/v1/namespaces/", "/v1/members/"]
-    /// The other paths that there are.
+    /// All other valid paths.
     static let paths = ControlRoute.paths.union([
         "/", "/livez", "/readyz", "/metrics", "/v1/changes", "/v1/cluster", "/v1/load", "/v1/ring",
         "/v1/safe-to-stop", "/v1/stats", SnapshotRoute.path, TraceRoute.path,

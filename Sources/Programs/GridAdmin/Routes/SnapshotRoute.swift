@@ -4,7 +4,7 @@ import GridDocument
 import GridSnapshot
 import GridSnapshotFormat
 
-/// Tells how the snapshots of a node stand, and saves one.
+/// Reports the state of a node's snapshots, and saves a snapshot on request.
 struct SnapshotRoute {
     static let path: Substring = "/v1/snapshot"
 
