@@ -4,7 +4,7 @@ package struct CommandOption: Equatable, Sendable {
     /// What the help shows for the value: empty when there is none, in brackets when it is optional.
     package let placeholder: String
     package let completion: Completion
-    /// Sentences.
+    /// The help text, in complete sentences.
     package let documentation: String
 
     package init(

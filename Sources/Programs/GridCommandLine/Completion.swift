@@ -15,6 +15,6 @@ package struct Completion: Equatable, Sendable {
 
     package static func words(_ words: [String]) -> Completion { nothing.adding(words) }
 
-    /// The same, and `others` as well.
+    /// This completion with the words `others` added.
     package func adding(_ others: [String]) -> Completion { Completion(words: words + others, paths: paths) }
 }

@@ -33,7 +33,7 @@ extension ProgramDescription {
         throw .misuse("'\(first)' must be followed by \(choice), not '\(words.dropFirst().first ?? "")'")
     }
 
-    /// The command is not known yet, so an option must take a value in all commands that have it, or in none.
+    /// Splits the arguments before the command is known, so an option must take a value in all commands that have it, or in none.
     private func split(_ arguments: [String]) -> (words: [String], options: [ParsedCommand.Option]) {
         let known = commands.flatMap(\.options)
         func isOption(_ argument: String) -> Bool {

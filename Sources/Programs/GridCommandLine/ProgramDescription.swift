@@ -23,9 +23,9 @@ package struct ProgramDescription: Equatable, Sendable {
     package var options: [CommandOption] = []
     /// The options that the manual page documents once; any other is documented below its command.
     package var optionGroups: [OptionGroup] = []
-    /// Whether the help lists those, too, and not only the help of each command.
+    /// Whether the program's help lists the `optionGroups`; if not, only the help of each command lists options.
     package var listsOptionsInHelp = true
-    /// Sentences; empty when there is nothing to say.
+    /// The description of the exit status, in complete sentences; empty to omit the section.
     package var exitStatus = ""
     /// Whether an option may be given more than once.
     package var allowsRepeatedOptions = false
