@@ -11,7 +11,7 @@ extension NodeAddress {
 }
 
 extension ClusterName {
-    /// The name of a cluster that nobody named.
+    /// The default cluster name.
     static var unnamed: ClusterName {
         guard let name = ClusterName("gridcache") else { preconditionFailure("gridcache is a name") }
         return name

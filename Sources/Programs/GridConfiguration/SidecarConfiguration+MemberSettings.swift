@@ -1,7 +1,7 @@
 package import GridNode
 
 extension SidecarConfiguration {
-    /// What all members of a cluster are told; who this node is, where it listens and how it logs is not among it.
+    /// The settings of the member itself, without the node's identity, listen addresses and logging.
     package var memberSettings: MemberSettings {
         var settings = member
         settings.membership = membership.parameters

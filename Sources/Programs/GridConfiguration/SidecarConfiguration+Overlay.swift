@@ -2,9 +2,9 @@ package import GridDocument
 private import GridMembership
 private import GridStore
 
-/// What became of settings that were laid over a configuration.
+/// The result of applying a file's settings on top of a configuration.
 package struct SettingOverlay: Hashable, Sendable {
-    /// Complete and without origins, so that equal settings are equal wherever they stand.
+    /// The resulting configuration, with its origins cleared so that equal values compare equal wherever they were set.
     package fileprivate(set) var configuration: SidecarConfiguration
     /// The paths of what was set, in the order of the file.
     package fileprivate(set) var setPaths: [String] = []
@@ -14,12 +14,12 @@ package struct SettingOverlay: Hashable, Sendable {
 }
 
 extension SidecarConfiguration {
-    /// Lays the settings of a gridcached file over these, for a program that runs members without a machine of their own.
+    /// Applies the settings of a gridcached file on top of these, for a program such as the simulator whose members have no host.
     ///
-    /// The combination of values is checked as `gridcached` does, except for what concerns the machine: addresses and who
-    /// may listen. Unless it is set, the number of shards is fitted to the memory.
+    /// The combination of values is checked as `gridcached` does, except for host-specific checks such as addresses and
+    /// authentication of listeners. Unless it is set, the number of shards is fitted to the memory.
     ///
-    /// `node`: the file, or the part of it at `path`, with its variables expanded. A machine's setting that refers to a
+    /// `node` is the file, or the part of it at `path`, with its variables expanded. A host-specific setting that refers to a
     /// variable is left out: the variable need not be set here, and its value must not end up in a recording.
     package func overlaid(with node: DocumentNode, fileName: String, path: String = "") -> SettingOverlay {
         let file = FileScanner(node, fileName: fileName).layer
@@ -88,7 +88,7 @@ extension SidecarConfiguration {
 }
 
 extension [DocumentValue.Field] {
-    /// Adds a value whose keys name the maps around it, from the outermost on; the last of them goes on if it is the same.
+    /// Adds a value nested under `keys`, outermost first, and reuses the last field's map if it has the same key.
     fileprivate mutating func append(_ value: DocumentValue, at keys: ArraySlice<Substring>) {
         guard let first = keys.first.map(String.init) else { return }
         guard keys.count > 1 else { return append(DocumentValue.Field(first, value)) }

@@ -3,7 +3,7 @@ package import GridMembership
 package import GridNode
 package import GridReplication
 
-/// Everything that `gridcached` can be told, checked and complete.
+/// All settings of `gridcached`, validated and with their defaults filled in.
 ///
 /// The initial values are the defaults; names, ranges and sentences of documentation are in ``Setting/sections``.
 package struct SidecarConfiguration: Hashable, Sendable {
@@ -24,7 +24,7 @@ package struct SidecarConfiguration: Hashable, Sendable {
     package internal(set) var origins = [SettingOrigin](repeating: .standard, count: Setting.all.count)
     /// How each value that refers to a variable was written, in the same order.
     var templates = [String?](repeating: nil, count: Setting.all.count)
-    /// What is permitted but probably not meant, for the program to log when it starts.
+    /// Settings that are valid but probably mistakes, for the program to log when it starts.
     package internal(set) var warnings: [ConfigurationProblem] = []
 
     /// Makes the configuration in which nothing is set.
@@ -32,7 +32,7 @@ package struct SidecarConfiguration: Hashable, Sendable {
 }
 
 extension SidecarConfiguration {
-    /// Who the node is and whom it joins.
+    /// The node's identity, its seeds and its shutdown timeouts.
     package struct Node: Hashable, Sendable {
         /// The setting `local_node_id`; the loader never leaves it empty.
         package var name = ""
@@ -55,14 +55,14 @@ extension SidecarConfiguration {
         }
     }
 
-    /// When members speak and when they give up.
+    /// The intervals and timeouts of gossip and failure detection.
     package struct Membership: Hashable, Sendable {
-        /// The setting `membership.profile`: what the settings are that nobody has set.
+        /// The setting `membership.profile`, which supplies the defaults of `parameters` and of the read and write timeouts.
         package var profile = MembershipProfile.lan
         package var parameters = MembershipConfiguration()
     }
 
-    /// How operations of clients deal with copies.
+    /// The default consistency of client operations, and the handoff rate.
     package struct Replication: Hashable, Sendable {
         package var writeConcern = WriteConcern.one
         package var readLevel = ReadLevel.one
@@ -87,7 +87,7 @@ extension SidecarConfiguration {
         package var authoritiesFile = ""
         /// The setting `network.secret_file`; empty when there is none.
         package var secretFile = ""
-        /// Whether the node may listen where others than this machine reach it.
+        /// Whether unauthenticated listeners on non-loopback addresses, and world-readable secret files, are allowed.
         package var isInsecure = false
         /// The setting `io_threads`; 0 means one thread per core.
         package var threadCount = 0
@@ -95,11 +95,11 @@ extension SidecarConfiguration {
         /// The setting `network.max_connections_per_address`.
         package var maximumConnectionCountPerAddress = 1_024
 
-        /// What peers have to show, in a word.
+        /// How peers authenticate: `certificate`, `secret` or `none`.
         package var authentication: String {
             hasCertificate ? "certificate" : authenticatesPeers ? "secret" : "none"
         }
-        /// Whether peers show certificates.
+        /// Whether peers authenticate with certificates.
         package var hasCertificate: Bool { !certificateFile.isEmpty }
         /// Whether peers have to prove that they belong to the cluster.
         package var authenticatesPeers: Bool { hasCertificate || !secretFile.isEmpty }
@@ -108,7 +108,7 @@ extension SidecarConfiguration {
     /// How much the node holds, and how.
     package struct Storage: Hashable, Sendable {
         package var memoryLimitInMebibytes = 1_024
-        /// The setting `storage.shard_count`: derived from the two others unless set.
+        /// The setting `storage.shard_count`; unless set, it is derived from the memory limit and the maximum value size.
         package var shardCount = 32
         package var maximumValueInMebibytes = 16
         package var compresses = true
@@ -135,7 +135,7 @@ extension SidecarConfiguration {
         package var sourceID = ""
         package var endpoint = ""
         package var region = ""
-        /// `nil` leaves it to the endpoint.
+        /// `nil` means path style only with a custom endpoint.
         package var usesPathStyle: Bool?
         package var credentialsFile = ""
         /// The setting `snapshot.ca_file`.
@@ -197,9 +197,9 @@ extension SidecarConfiguration {
         package var hostNames: [String] = []
         /// The setting `http.drain_delay`.
         package var drainDelay = Duration.seconds(2)
-        /// Where the same is served over HTTP/3, if anywhere.
+        /// The UDP address at which the same routes are served over HTTP/3; `nil` to disable it.
         package var http3Address: NodeAddress?
-        /// What clients of HTTP/3 are shown, in PEM.
+        /// The paths of the HTTP/3 server's certificate and key, in PEM.
         package var certificateFile = ""
         package var keyFile = ""
     }
@@ -215,7 +215,7 @@ extension SidecarConfiguration {
 }
 
 extension SidecarConfiguration {
-    /// Each setting that somebody set, as `name = value (origin)`, in the order of the table.
+    /// Each explicitly set setting, as `name = value (origin)`, in the order of the table.
     package var explicitSettings: [String] {
         zip(listing(withOrigins: true), origins).compactMap { $0.1 == .standard ? nil : $0.0 }
     }
@@ -229,7 +229,7 @@ extension SidecarConfiguration {
         }
     }
 
-    /// The names of the settings whose values are others than in `former`, without those that nobody set and that follow from others.
+    /// The names of the settings whose values differ from `former`, except those that are explicitly set in neither configuration.
     package func changes(since former: SidecarConfiguration) -> [String] {
         Setting.all.filter { setting in
             let isSet = [self, former].contains { $0.origin(of: setting.path) != .standard }

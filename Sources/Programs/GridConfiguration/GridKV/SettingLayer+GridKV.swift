@@ -22,7 +22,7 @@ extension SettingLayer {
         assignments.contains { Setting.all[$0.index].path == path }
     }
 
-    /// A zero may also have been meant as "none" or "no limit", so only an empty text goes without a warning.
+    /// Drops the zeros that select a default in GridKV, warning of all but empty strings, since 0 may have meant "none" or "no limit".
     private mutating func dropZeros() {
         for assignment in assignments
         where assignment.isZeroOfGridKV && assignment.input.text?.isEmpty == false {
@@ -42,7 +42,7 @@ extension SettingLayer {
         guard !setting.accepts(assignment.input), setting.accepts(input) else { return }
         assignments[index].input = input
         let other = DocumentNode(.scalar("\(count)ms", isQuoted: false), at: input.position)
-        // Only a field of its own shows that a file is GridKV's.
+        // If the file has a GridKV-only field, the number is certainly nanoseconds. Otherwise it may be milliseconds.
         guard gridKVAssignments.isEmpty, setting.accepts(other) else {
             let message = "read as nanoseconds, as Go writes them: \(duration)"
             return warnings.append(ConfigurationProblem(assignment.origin, path: setting.path, message))

@@ -11,7 +11,7 @@ extension SidecarConfiguration {
             \.self)
     }
 
-    /// In GridKV this is how long a member may be silent, and several probes fit into it.
+    /// Lowers `failure_timeout` to the probe interval: in GridKV it spans several probes, but here it limits a single one.
     private mutating func fitFailureTimeout() -> ConfigurationProblem? {
         let interval = membership.parameters.probeInterval
         guard isInFile("failure_timeout", withDefault: "probe_interval"),
@@ -48,7 +48,7 @@ extension SidecarConfiguration {
         )
     }
 
-    /// GridKV's shards are only locks; here each also holds a share of the memory.
+    /// Lowers the shard count until the largest value fits: GridKV's shards are only locks, but here each holds a share of the memory.
     private mutating func fitShardCountToValues() -> ConfigurationProblem? {
         let (limit, largest) = (storage.memoryLimitInBytes, storage.maximumValueByteCount)
         // A simulated scenario may have lowered the value size without an origin.

@@ -102,7 +102,7 @@ package enum ConfigurationOutcome: Hashable, Sendable {
 }
 
 extension SettingAssignment {
-    /// Keeps the value and its origin in `configuration`, or says why it is none.
+    /// Stores the value and its origin in `configuration`, or appends to `problems` if the value is invalid.
     func apply(
         to configuration: inout SidecarConfiguration, _ problems: inout [ConfigurationProblem]
     ) {
@@ -127,10 +127,10 @@ extension SidecarConfiguration {
         return origins[index]
     }
 
-    /// Adopts the profile that `layer` names, if it names one; what is set itself is applied afterwards.
+    /// Applies the profile that `layer` names, if any; explicit settings are applied afterwards and override it.
     mutating func adoptProfile(of layer: SettingLayer) {
         for assignment in layer.assignments where Setting.all[assignment.index].path == "membership.profile" {
-            // What is wrong with it is reported when everything is applied.
+            // An invalid profile is reported later, when all assignments are applied.
             var problems: [ConfigurationProblem] = []
             assignment.apply(to: &self, &problems)
             adopt(membership.profile)

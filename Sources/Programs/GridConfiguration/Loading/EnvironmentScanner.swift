@@ -2,8 +2,8 @@ private import GridDocument
 
 /// Reads the environment variables whose names begin with `GRIDCACHE_`.
 ///
-/// Images, scripts and Kubernetes use the prefix too, so an unknown name is only a warning, unless it is close to a
-/// setting's. The values of unknown variables are never repeated.
+/// Images, scripts and Kubernetes use the prefix too, so an unknown name is only a warning, unless it is close to a setting's.
+/// Messages never include the values of unknown variables.
 struct EnvironmentScanner {
     static let prefix = "GRIDCACHE_"
     static let fileVariable = "GRIDCACHE_CONFIG"
@@ -50,7 +50,7 @@ struct EnvironmentScanner {
         }
     }
 
-    /// One warning for all, because each service brings seven or more.
+    /// Adds a single warning for all Kubernetes service links, because each service sets seven or more variables.
     private mutating func warnOfServiceLinks() {
         guard let first = serviceLinks.first else { return }
         let others = serviceLinks.count > 1 ? ", with \(serviceLinks.count - 1) more" : ""

@@ -10,7 +10,7 @@ package enum FileProblem: Error, Hashable, Sendable {
 }
 
 extension FileProblem: CustomStringConvertible {
-    /// Completes "the file …".
+    /// A phrase that completes the sentence "the file …".
     package var description: String {
         switch self {
         case .absent: "does not exist"

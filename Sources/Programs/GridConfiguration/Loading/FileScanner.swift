@@ -15,7 +15,7 @@ struct FileScanner {
         mapNames.map(Setting.split).filter { $0.mapName == mapName }.map(\.key)
     }
 
-    /// Reads all of `bytes`; `fileName` is repeated in messages.
+    /// Reads all of `bytes`; `fileName` is used in messages.
     init(_ bytes: [UInt8], fileName: String, parse: DocumentParser) {
         self.fileName = fileName
         if case let directives = RedisDirective.all(in: bytes), !directives.isEmpty {
@@ -82,7 +82,7 @@ struct FileScanner {
                 "duplicate setting, first set on line \(first.input.position.line)")
             return
         }
-        // `Null` and `NULL` are valid names, so they select the default only where they are no value.
+        // `Null` and `NULL` are valid names, so they mean YAML's null only for a list or a setting that does not accept them as a value.
         let isOtherNull = ["Null", "NULL"].contains { field.value.content == .scalar($0, isQuoted: false) }
         if field.value.isNull || isOtherNull && (setting.form == .list || !setting.accepts(field.value)) {
             return
@@ -91,7 +91,7 @@ struct FileScanner {
         layer.assignments.append(SettingAssignment(index: index, input: field.value, origin: origin))
     }
 
-    /// Reports a key that means nothing here, and where it would mean something.
+    /// Reports an unknown key, with a hint at the setting or the place that was probably meant.
     private mutating func reportUnknown(_ field: DocumentField, _ path: String, in mapName: String?) {
         let shown = path.clippedForMessage
         if let elsewhere = Setting.all.first(where: { $0.path == field.key || $0.key == field.key }) {

@@ -1,7 +1,7 @@
 private import GridCommandLine
 private import GridDocument
 
-/// Reads `--name value`, `--name=value` and, for truth values, a bare `--name`.
+/// Reads `--name value`, `--name=value` and, for booleans, a bare `--name`.
 ///
 /// The table of settings supplies the names. Unlike a command, which stops at its first mistake, this reports all.
 struct FlagScanner {
@@ -60,7 +60,7 @@ struct FlagScanner {
                 "this is a flag of Redis; use \(Self.asFlags($0.equivalent))"
             }
             report(name, advice ?? unknownName(name, of: "flag", among: all, prefix: "--"))
-            // What follows was meant as the value.
+            // Skip the unknown flag's value, so that it is not reported as a stray argument.
             if inlineValue == nil { _ = scanner.takeValue() }
             return
         }

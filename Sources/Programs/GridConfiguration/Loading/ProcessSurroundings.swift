@@ -1,9 +1,9 @@
-// Memory safety: every pointer is used only during the call that hands it out, and every buffer is passed with
-// its length. The import is preconcurrent for the sake of `environ`, which this process never changes.
+// Memory safety: every pointer is used only during the call that hands it out, and every buffer is passed with its length. The
+// import is `@preconcurrency` because of `environ`, which this process never changes.
 @unsafe @preconcurrency private import Glibc
 private import GridDocument
 
-// What the loader needs of the process. Nothing here decides anything.
+// The operating system calls that supply the inputs of `ConfigurationLoader`.
 
 /// Reads a regular file of at most ``DocumentLimits/fileSizeInBytes``.
 package func readWholeFile(_ path: String) throws(FileProblem) -> [UInt8] {
@@ -31,7 +31,7 @@ package func readWholeFile(_ path: String) throws(FileProblem) -> [UInt8] {
 
 /// The arguments of this process, without the name of the program.
 ///
-/// Swift's runtime finds none when a preloaded library, such as libfaketime, has set a variable before `main`.
+/// Swift's runtime finds no arguments if a preloaded library, such as libfaketime, has set an environment variable before `main`.
 package func processArguments() -> [String] {
     guard CommandLine.arguments.isEmpty, let line = try? readWholeFile("/proc/self/cmdline") else {
         return Array(CommandLine.arguments.dropFirst())
@@ -43,7 +43,7 @@ package func processArguments() -> [String] {
 /// The environment variables of this process; call it before there are threads that change them.
 package func environmentVariables() -> [(String, String)] {
     var variables: [(String, String)] = []
-    // A list of C strings that ends with a null pointer.
+    // Safe because `environ` is an array of C strings that ends with a null pointer.
     var next = unsafe environ
     while let entry = unsafe next.pointee {
         let text = unsafe String(cString: entry)
@@ -58,7 +58,7 @@ package func environmentVariables() -> [(String, String)] {
 /// The name of this machine up to the first dot; empty when it has none.
 package func hostName() -> String {
     var name = [CChar](repeating: 0, count: 256)
-    // The last byte stays zero, so the name ends within the buffer.
+    // Safe because `gethostname` is told the buffer's size; the last byte stays zero, so the name ends within the buffer.
     guard unsafe gethostname(&name, name.count - 1) == 0 else { return "" }
     let bytes = name.prefix { $0 != 0 && $0 != CChar(bitPattern: UInt8(ascii: ".")) }
     return String(decoding: bytes.map(UInt8.init(bitPattern:)), as: UTF8.self)

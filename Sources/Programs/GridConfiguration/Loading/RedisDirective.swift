@@ -1,4 +1,4 @@
-/// A directive of `redis.conf`, or a flag of `redis-server`, which is no setting here.
+/// A directive of `redis.conf`, or a flag of `redis-server`, which is not a GridCache setting.
 struct RedisDirective {
     /// The names of directives, and what to use instead.
     private static let equivalents: [(names: String, advice: String)] = [

@@ -1,13 +1,13 @@
 import GridDocument
 
-/// Why an input is no value of its setting.
+/// Why an input is not a valid value for its setting.
 struct RefusedInput: Error {
     let problem: ScalarProblem
     /// The position of the offending node in its file.
     let position: DocumentPosition
 }
 
-/// A setting that somebody set, not yet understood.
+/// A value that was given for a setting and has not been parsed yet.
 struct SettingAssignment {
     /// The index into ``Setting/all``.
     let index: Int

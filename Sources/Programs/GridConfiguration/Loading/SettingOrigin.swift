@@ -17,7 +17,7 @@ extension SettingOrigin {
         return position
     }
 
-    /// The same file at another position; anything else, and without a position, the same origin.
+    /// This origin at another position in its file; unchanged if it is not a file or `position` is `nil`.
     func moved(to position: DocumentPosition?) -> SettingOrigin {
         guard let position, case .file(let name, _) = self else { return self }
         return .file(name: name, position: position)

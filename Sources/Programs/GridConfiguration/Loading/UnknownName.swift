@@ -2,7 +2,7 @@ private import GridDocument
 
 /// Says that there is no `noun` called `name`, and which of `names` was probably meant.
 ///
-/// All of them begin with `prefix`, which is no part of the likeness.
+/// All names begin with `prefix`, which is ignored when they are compared.
 func unknownName(_ name: String, of noun: String, among names: [String], prefix: String = "") -> String {
     if let advice = name.strayCharacterAdvice { return "unknown \(noun); \(advice)" }
     let candidates = names.map { String($0.dropFirst(prefix.count)) }
@@ -13,7 +13,7 @@ func unknownName(_ name: String, of noun: String, among names: [String], prefix:
 }
 
 extension Setting {
-    /// The setting that `name` means although it is no misspelling: `log_level` for `log.level`, `seeds` for `seed_addrs`.
+    /// The setting that `name` rephrases rather than misspells: `log_level` for `log.level`, `seeds` for `seed_addrs`.
     static func paraphrased(as name: String) -> Setting? {
         func words(_ text: String) -> [Substring] { text.lowercased().split { "._-".contains($0) } }
         let given = words(name)

@@ -1,8 +1,8 @@
 import GridDocument
 
-/// What holds for one of the key spaces of Redis clients.
+/// A setting's value for one key space, which is a logical database that Redis clients choose with `SELECT`.
 package struct KeySpaceValue<Value: Hashable & Sendable>: Hashable, Sendable {
-    /// Up to 15.
+    /// The database number, from 0 to 15.
     package let keySpace: UInt8
     package let value: Value
 
@@ -23,7 +23,7 @@ package struct KeySpaceValue<Value: Hashable & Sendable>: Hashable, Sendable {
 }
 
 extension SettingKind where Value == [KeySpaceValue<Duration>] {
-    /// How long values live that are stored without an expiry; zero when they do not expire.
+    /// Default TTLs per key space; zero means no expiry.
     static var keySpaceLifetimes: SettingKind {
         SettingKind(listOf: "NUMBER:DURATION", KeySpaceValue.lifetime, maximumCount: 15) {
             "\($0.keySpace):\(ScalarSpelling.duration($0.value))"
@@ -42,7 +42,7 @@ extension SettingKind where Value == [KeySpaceValue<Int>] {
 
 extension KeySpaceValue<Duration> {
     fileprivate static var lifetime: ScalarKind<Self> {
-        // That of number 0 is the setting `ttl`.
+        // Database 0 is excluded, because the setting `ttl` is its default TTL.
         kind(from: 1, expected: "a duration, such as '1:10m', or 0 for none") { text in
             if case .success(let duration) = ScalarParser.duration(text), duration >= .zero {
                 duration

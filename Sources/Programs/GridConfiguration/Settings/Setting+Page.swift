@@ -63,7 +63,7 @@ extension Setting {
         return "| " + cells.map(Self.escaped).joined(separator: " | ") + " |\n"
     }
 
-    /// The text of a cell of a table, with placeholders that no browser takes for markup.
+    /// Escapes the text of a Markdown table cell, so that `|` and `<placeholders>` are not taken for markup.
     private static func escaped(_ text: String) -> String {
         text.map { character in
             switch character {

@@ -1,7 +1,7 @@
 extension Setting {
     /// A configuration file with every setting at its default, each explained by a comment.
     ///
-    /// A default that depends on other values is written as null, which asks for it.
+    /// A default that depends on other values is written as `null`, which selects the default.
     package static var referenceText: String {
         let defaults = SidecarConfiguration()
         return sections.reduce(into: referenceIntroduction) { text, section in

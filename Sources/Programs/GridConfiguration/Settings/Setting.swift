@@ -6,11 +6,11 @@ import GridDocument
 package struct Setting: Sendable {
     /// The name in a file, from the outermost map: `storage.max_memory_mb`.
     package let path: String
-    /// A sentence for operators.
+    /// The setting's documentation for operators, in one sentence.
     package let documentation: String
     /// What is permitted, as it follows the word "expected": "an integer from 1 to 8".
     package let expectation: String
-    /// How a default is described that depends on other values; `nil` for a plain default.
+    /// A description of the default if it depends on other values; `nil` for a fixed default.
     package let derivedDefault: String?
     let form: SettingForm
     /// What the help writes for a value.
@@ -35,7 +35,7 @@ package struct Setting: Sendable {
         read = { configuration in kind.text(of: configuration[keyPath: place]) }
     }
 
-    /// Keeps the value that `input` means in `configuration`.
+    /// Parses `input` and stores the value in `configuration`.
     func set(_ input: DocumentNode, in configuration: inout SidecarConfiguration) throws(RefusedInput) {
         try write(input, &configuration)
     }
@@ -49,7 +49,7 @@ package struct Setting: Sendable {
     /// The position in ``all`` of the setting that is or was called `path`.
     static func index(of path: String) -> Int? { index(named: path) { $0 } }
 
-    /// The same for another spelling of its path, such as its flag.
+    /// The position in ``all`` of the setting whose current or former path, converted by `spelling`, is `name`.
     static func index(named name: String, spelling: (String) -> String) -> Int? {
         all.firstIndex { spelling($0.path) == name || $0.formerPath.map(spelling) == name }
     }

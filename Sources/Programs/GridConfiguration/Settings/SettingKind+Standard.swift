@@ -49,7 +49,7 @@ extension SettingKind where Value == String {
 }
 
 extension SettingKind where Value == String {
-    /// The address of a server on the web, or nothing; `file` names the setting for what the server wants to be shown.
+    /// An HTTP or HTTPS URL, or nothing; `file` names the setting where credentials belong instead of the URL.
     static func optionalURL(withSecretsIn file: String) -> SettingKind {
         SettingKind("URL", .url(withSecretsIn: file), format: \.self)
     }
@@ -121,7 +121,7 @@ extension SettingKind where Value == Duration? {
 }
 
 extension SettingKind where Value == NodeAddress {
-    /// An address to connect to or to listen at; port 0 leaves the port open.
+    /// An address to connect to or to listen at; port 0 lets the system choose a free port.
     static var address: SettingKind {
         SettingKind("HOST:PORT", .listenAddress, format: \.description)
     }
@@ -161,7 +161,7 @@ extension SettingKind where Value == [String] {
             }, maximumCount: maximumCount, format: \.self)
     }
 
-    /// Sentinel's messages separate names by spaces, and `INFO` by commas.
+    /// Sentinel master names, without the spaces and commas that separate names in Sentinel's messages and in `INFO`.
     static var masterNames: SettingKind {
         SettingKind(
             listOf: "NAME",
@@ -177,7 +177,7 @@ extension SettingKind where Value: Equatable & Sendable {
     /// One of a few words, or of other names for them.
     static func choice(_ words: KeyValuePairs<String, Value>, synonyms: [String: Value] = [:]) -> SettingKind
     {
-        // Many words do not fit into the line of a flag.
+        // More than four choices would make the flag's line in the help too long.
         let placeholder = words.count > 4 ? "NAME" : words.map(\.key).joined(separator: "|")
         return SettingKind(placeholder, .choice(words).accepting(synonyms)) { value in
             guard let word = words.first(where: { $0.value == value })?.key else {
@@ -213,7 +213,7 @@ extension ScalarKind where Value == String {
 
     fileprivate static func url(withSecretsIn file: String) -> ScalarKind {
         ScalarKind(expected: "a URL that begins with http:// or https://") { text in
-            // Settings are printed, and a password stands before this sign. Nobody needs it elsewhere.
+            // Reject `user:password@`, because settings are printed. A collector's URL needs `@` for nothing else.
             guard !text.contains("@") else {
                 return .mismatch(
                     found: "a URL with credentials",

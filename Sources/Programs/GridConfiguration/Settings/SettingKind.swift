@@ -19,17 +19,17 @@ struct SettingKind<Value>: Sendable {
     private let parse: @Sendable (DocumentNode) throws(RefusedInput) -> Value
     private let format: @Sendable (Value) -> String
 
-    /// The value that `input` means.
+    /// Parses `input`.
     func value(of input: DocumentNode) throws(RefusedInput) -> Value { try parse(input) }
 
-    /// What means `value`, written as a flag would take it.
+    /// Formats `value` as a flag would take it.
     func text(of value: Value) -> String { format(value) }
 }
 
 extension SettingKind {
     /// A kind of single values.
     ///
-    /// The table is shared by threads and a scalar kind may not be, so one is made for each use.
+    /// `kind` is an autoclosure because the table of settings is shared by threads and `ScalarKind` is not `Sendable`.
     init(
         _ placeholder: String, _ kind: @autoclosure @escaping @Sendable () -> ScalarKind<Value>,
         form: SettingForm = .scalar, format: @escaping @Sendable (Value) -> String

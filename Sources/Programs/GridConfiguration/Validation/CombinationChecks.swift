@@ -3,7 +3,7 @@ private import GridMembership
 import GridNode
 private import GridStore
 
-/// What the table cannot say about one value alone: which values do not go together.
+/// Checks that the settings, each valid on its own, are consistent with each other.
 struct CombinationChecks {
     private(set) var problems: [ConfigurationProblem] = []
     private(set) var warnings: [ConfigurationProblem] = []
@@ -24,7 +24,7 @@ struct CombinationChecks {
         runShared()
     }
 
-    /// Checks what concerns all members, and nothing about the one machine that a node runs on.
+    /// Runs only the checks that apply to all members, and none of the host-specific ones.
     mutating func runShared() {
         checkMembership()
         checkOperations()
@@ -154,7 +154,7 @@ struct CombinationChecks {
         }
     }
 
-    /// What clients are shown needs its key, and is needed to ask them for theirs.
+    /// The client port's certificate and key require each other, and verifying client certificates requires both.
     private mutating func checkClientCertificate() {
         let resp = configuration.resp
         let files = [
@@ -166,7 +166,7 @@ struct CombinationChecks {
         reject(present.0) { "\($0[0]) requires \(missing.joined(separator: " and "))" }
     }
 
-    /// Where everyone who can connect can read and change the cache, listening beyond this machine must be asked for.
+    /// Rejects unauthenticated listeners on non-loopback addresses, unless `insecure` is set.
     private mutating func checkExposure() {
         guard !configuration.network.isInsecure else { return }
         let danger = "anyone who can connect could read and modify the cache"
@@ -211,7 +211,7 @@ struct CombinationChecks {
                 "\($0[0]) is always encrypted: set http.h3.certificate_file and http.h3.key_file as well"
             }
         }
-        // The other ports are those of TCP.
+        // HTTP/3 uses UDP, so only the QUIC peer port can conflict with it; all other ports use TCP.
         let peers = configuration.network
         if peers.transport == .quic, address.port != 0, address.port == peers.bindAddress.port {
             reject("http.h3.bind_addr", listeningSetting) {
@@ -331,7 +331,7 @@ struct CombinationChecks {
         warnings.append(problem(paths, message))
     }
 
-    /// A problem at the first of the settings that somebody set.
+    /// A problem located at the first of `paths` that was set explicitly.
     ///
     /// `message` gets each setting as `name (value)`, with the origin of those that are set elsewhere.
     private func problem(_ paths: [String], _ message: ([String]) -> String) -> ConfigurationProblem {

@@ -6,7 +6,7 @@ package struct ConfigurationProblem: Hashable, Sendable {
     package let origin: SettingOrigin
     /// The setting or the key, when the sentence does not name it.
     package let path: String?
-    /// A sentence.
+    /// The explanation for the operator.
     package let message: String
 
     package init(_ origin: SettingOrigin, path: String? = nil, _ message: String) {
@@ -43,7 +43,7 @@ package struct ConfigurationProblems: Error, Hashable, Sendable, CustomStringCon
 }
 
 extension [ConfigurationProblem] {
-    /// Those of a file by their position, those without one in front of them; else as they were found.
+    /// The problems sorted by position in the file, with those that have no position first; ties keep their order.
     var inOrderOfPosition: [ConfigurationProblem] {
         let start = DocumentPosition(line: 0, column: 0)
         return enumerated().sorted { left, right in

@@ -2,7 +2,7 @@ private import Glibc
 private import GridDocument
 
 extension SidecarConfiguration {
-    /// Settings that name a file which nobody else may read.
+    /// The settings that name a file with secrets, which must not be world-readable.
     private static let secretFiles = [
         "network.secret_file", "network.tls.key_file", "http.token_file", "http.h3.key_file",
         "otlp.headers_file", "resp.users_file", "resp.tls.key_file", "snapshot.credentials_file",
@@ -15,9 +15,9 @@ extension SidecarConfiguration {
         secretTemplate(of: path) ?? Setting.text(of: path, in: self)
     }
 
-    /// Makes sure that no secret is world-readable, unless `insecure` is set, and that none is taken for a path.
+    /// Checks that no secret file is world-readable, unless `insecure` is set, and that no variable holds a secret instead of its path.
     ///
-    /// Call it before the files are read: messages about them repeat their paths.
+    /// Call it before the files are read, because read errors print the expanded path.
     ///
     /// - Throws: a problem for each such file.
     package func requireHiddenSecrets() throws(ConfigurationProblems) {
@@ -33,7 +33,7 @@ extension SidecarConfiguration {
 
     private func absence(of path: String) -> ConfigurationProblem? {
         let file = Setting.text(of: path, in: self)
-        // The path is lent for the call.
+        // Safe because `access` does not keep the pointer.
         guard let template = secretTemplate(of: path), !file.isEmpty, unsafe access(file, F_OK) != 0 else {
             return nil
         }
@@ -46,7 +46,7 @@ extension SidecarConfiguration {
     private func exposure(of path: String) -> ConfigurationProblem? {
         let file = Setting.text(of: path, in: self)
         var status = stat()
-        // The path is lent for the call. Whether there is a file is found out when it is read.
+        // Safe because `stat` does not keep the pointers. A missing file is reported later, when it is read.
         guard !file.isEmpty, unsafe stat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
             status.st_mode & S_IROTH != 0
         else { return nil }
