@@ -76,7 +76,7 @@ extension DocumentNode {
 }
 
 extension DocumentNode {
-    /// The items of a list, or of a comma-separated scalar, which all stand where the scalar does; `nil` for a map.
+    /// The items of a list, or of a comma-separated scalar, whose items all get the scalar's position; `nil` for a map.
     ///
     /// A key without a value has no items.
     package var items: [DocumentNode]? {

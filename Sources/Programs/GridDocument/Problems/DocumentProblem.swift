@@ -29,7 +29,7 @@ extension DocumentProblem: CustomStringConvertible {
 
 /// All mistakes of one or more documents, so that a user corrects them in one round.
 package struct DocumentProblems: Error, Hashable, Sendable {
-    /// At least one; the order of the file.
+    /// At least one problem, in the order of the file.
     package let problems: [DocumentProblem]
 
     package init(_ problems: [DocumentProblem]) {

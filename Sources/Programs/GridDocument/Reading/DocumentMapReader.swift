@@ -14,7 +14,7 @@ package final class DocumentMapReader {
     /// Whether the file has this map; an absent one reads as empty.
     package let isPresent: Bool
 
-    /// What messages call the text.
+    /// The name of the document in messages.
     package let fileName: String
     private let problems: DocumentProblemSink
     private let fields: [DocumentField]
@@ -101,12 +101,12 @@ package final class DocumentMapReader {
         for problem in found { problems.record(problem) }
     }
 
-    /// Says that nobody may wonder about `keys`, although this run does not read them.
+    /// Marks `keys` as known without reading them, so that ``finish()`` does not report them.
     package func allow(_ keys: String...) {
         for key in keys { _ = field(key) }
     }
 
-    /// Records every key that nobody asked for, here and in the maps below.
+    /// Records as unknown every key that was never looked up, here and in the maps below.
     ///
     /// Call it after all accessors; calling it again changes nothing.
     package func finish() {

@@ -79,7 +79,7 @@ package struct VariableExpansion: Sendable {
         throw Self.unset(name.clippedForMessage)
     }
 
-    /// The text is not repeated, because it may be a password that happens to contain `${`.
+    /// The message omits the text, because it may be a password that happens to contain `${`.
     private static let malformed = ScalarProblem(
         message: "invalid variable reference; write ${NAME} or ${NAME:-default}, or $${ for a literal ${")
 

@@ -36,7 +36,7 @@ extension QuantityUnit {
         "nsec": "ns",
     ]
 
-    /// The unit of time that `text` names, in any case; `M` is none, because it may mean months.
+    /// The unit of time that `text` names, in any case; `M` is rejected, because it may mean months.
     static func duration(named text: Substring) -> QuantityUnit? {
         guard text != "M" else { return nil }
         // The micro sign and the Greek letter look the same.

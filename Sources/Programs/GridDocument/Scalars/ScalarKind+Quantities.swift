@@ -1,7 +1,7 @@
 extension ScalarKind where Value == Duration {
     /// Numbers with units from large to small: `5m`, `1h30m`, `250ms`, `1.5s`, `5 minutes`; or `0`.
     ///
-    /// A bare number is refused, because nobody remembers whether it means seconds or milliseconds.
+    /// A bare number is refused, because it is unclear whether it means seconds or milliseconds.
     package static func duration(in range: ClosedRange<Duration>? = nil) -> Self {
         let expected = range.map {
             "a duration from \(ScalarSpelling.duration($0.lowerBound)) to \(ScalarSpelling.duration($0.upperBound))"

@@ -67,7 +67,7 @@ package struct ScalarKind<Value> {
         guard node.template != nil, case .mismatch(found: nil, let advice) = reading(text) else {
             return parse(text)
         }
-        // A kind that is made of others may quote a part of the value in its advice.
+        // Drop advice that quotes a part of the value, as a composite kind's may, because the expanded value may be a secret.
         let safeAdvice = text.isEmpty ? "it is empty" : advice.flatMap { $0.contains("found '") ? nil : $0 }
         return .failure(ScalarProblem(expected: expected, found: node.spelling, advice: safeAdvice))
     }

@@ -1,6 +1,6 @@
 /// Writes values as a user would write them, so that the reader gives back the same value.
 package enum ScalarSpelling {
-    /// The shortest whole terms, as in `1h30m`; `0` for none.
+    /// The duration in whole units, largest first, as in `1h30m`; `0` for zero.
     package static func duration(_ duration: Duration) -> String {
         let (seconds, attoseconds) = duration.components
         let (whole, overflows) = seconds.multipliedReportingOverflow(by: 1_000_000_000)

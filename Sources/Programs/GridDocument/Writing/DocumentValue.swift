@@ -1,6 +1,6 @@
 /// A document to be written: what `DocumentReader` would read back.
 ///
-/// Values are written as JSON, which is YAML too, and which a reader finds incomplete when its end is missing.
+/// Values are written as JSON, which is also valid YAML, and in which a reader can detect a truncated file.
 package indirect enum DocumentValue: Hashable, Sendable {
     /// A word or text.
     case text(String)
@@ -29,10 +29,10 @@ package indirect enum DocumentValue: Hashable, Sendable {
 }
 
 extension DocumentValue {
-    /// How wide a list or map may be that stands in one line.
+    /// The maximum width of a list or map that is written on one line.
     private static let lineWidth = 100
 
-    /// The document as JSON, indented for people; what fits stands in one line.
+    /// The document as indented JSON; a nested list or map that fits stays on one line.
     package var jsonText: String {
         var text = ""
         append(to: &text, indentation: 0)
