@@ -4,7 +4,7 @@ private import CZlib
 ///
 /// This is the one file that touches zlib.
 ///
-/// Memory safety: the handle lives as long as this object, and the buffer is lent for one call with its length.
+/// Memory safety: the handle lives as long as this object, and zlib gets the buffer with its length and does not keep it.
 @safe package final class GzipInput {
     package struct Failure: Error, Hashable, Sendable {
         package let reason: String
@@ -13,7 +13,7 @@ private import CZlib
     private static let chunkByteCount = 256 << 10
 
     private let handle: gzFile
-    /// Whether the gzip stream has ended before its end.
+    /// Whether the gzip stream is truncated.
     package private(set) var isCut = false
 
     /// Takes over the descriptor, unless it returns `nil`.
@@ -30,7 +30,7 @@ private import CZlib
     /// How many bytes of a regular file have been read, before decompression.
     package var offset: Int { Int(unsafe gzoffset(handle)) }
 
-    /// Starts a regular file again.
+    /// Rewinds a regular file to its start.
     package func rewind() { unsafe gzrewind(handle) }
 
     /// The next bytes; none at the end.
