@@ -2,7 +2,7 @@ private import CGridHTTP3
 internal import GridQUIC
 package import GridTLS
 
-/// What clients of HTTP/3 are shown, as its files were when they were read.
+/// The certificate and key presented to HTTP/3 clients, as read from their files.
 package struct HTTP3Certificate: Sendable {
     let acceptor: QUICAcceptor
 
@@ -10,7 +10,7 @@ package struct HTTP3Certificate: Sendable {
     ///
     /// - Throws: ``CredentialProblem`` when they cannot be used.
     package init(certificateFile: String, keyFile: String) throws(CredentialProblem) {
-        // The table of functions lives for ever.
+        // Safe because the pointer refers to a static table of functions.
         acceptor = unsafe try QUICAcceptor(
             certificateFile: certificateFile, keyFile: keyFile,
             speaking: UnsafeRawPointer(cgrid_http3_protocol()))

@@ -5,29 +5,29 @@ import GridRuntime
 
 /// One client of HTTP/3, without its socket: datagrams in, requests out, answers in, datagrams out.
 ///
-/// Memory safety: the shim uses what it is lent during the call only. What it lends is copied before anything else is called. The
-/// session lives as long as this object, and is not used once the protocol's side of it is freed.
+/// Memory safety: the C shim does not keep the buffers that are passed to it, and the buffers that it returns are copied before
+/// it is called again. The QUIC session lives as long as this object, and is not used once its HTTP/3 state is freed.
 @safe final class HTTP3Connection {
-    /// What is sent at once; the operating system takes no more.
+    /// The most bytes that the operating system accepts in one send.
     private static let batchByteCount = 64_000
 
-    /// What has come of a request.
+    /// The part of a request that has arrived.
     struct Arrival {
         let stream: Int64
         let request: HTTP3Request
-        /// Whether no more is to come, and not just the header is there.
+        /// Whether the request is complete or too long; `false` if only its header has arrived.
         let isOver: Bool
     }
 
-    /// Tells the connection from those that the client had before.
+    /// Distinguishes this connection from earlier ones from the same address.
     let number: UInt64
     let remote: SocketAddress
     /// The address at which the client reached the port, and expects the replies from.
     private let local: SocketAddress?
-    /// Whether something has happened since the client was sent what there is.
+    /// Whether the connection has had activity since the last send, and so may have packets to send.
     var isStirred = true
     private let limits: HTTP3Limits
-    /// Until when the client has to have sent another request that is not refused.
+    /// The deadline by which the client must send another request that is not refused.
     private var requestDeadline: Instant
     private let session: QUICSession
     private let http: OpaquePointer
@@ -58,7 +58,7 @@ import GridRuntime
         }
     }
 
-    /// When the client is cut off, unless it does its part before.
+    /// When the connection is closed, unless the client sends a request or completes its oldest transfer before then.
     var deadline: Instant {
         let oldest = unsafe cgrid_http3_oldest(http)
         guard oldest < .max else { return requestDeadline }
@@ -68,7 +68,7 @@ import GridRuntime
     /// When ``wake(at:)`` has to be called, if nothing happens before.
     var nextDeadline: Instant { min(session.deadline ?? deadline, deadline) }
 
-    /// How much the requests and answers take.
+    /// The memory that the buffered requests and responses use.
     var heldByteCount: Int { unsafe cgrid_http3_held(http) }
 
     func receive(_ datagram: Span<UInt8>, at now: Instant) {
@@ -81,7 +81,7 @@ import GridRuntime
         isStirred = true
     }
 
-    /// A request of the client is not refused.
+    /// Records that a request was authorized, which extends the idle deadline.
     func notePermission(at now: Instant) { requestDeadline = now + limits.idleTimeout }
 
     /// The next request of which the header or the end has come.
@@ -99,7 +99,7 @@ import GridRuntime
             isOver: isTooLong || request.is_whole != 0)
     }
 
-    /// Answers a request, unless it was answered or given up; `hasBody` is `false` for one that asks for the header only.
+    /// Answers a request, unless it was already answered or cancelled; `hasBody` is `false` for a `HEAD` request.
     func answer(_ stream: Int64, _ response: HTTP3Response, hasBody: Bool) {
         isStirred = true
         let (fields, body) = (response.fieldBytes, response.body)
@@ -112,7 +112,7 @@ import GridRuntime
         }
     }
 
-    /// Sends what there is through `socket`; what finds no room there is lost, and is sent again later.
+    /// Sends the pending packets; those that the socket cannot take are dropped, and QUIC retransmits them later.
     func send(through socket: DatagramSocket, at now: Instant) {
         isStirred = false
         while true {
@@ -121,7 +121,7 @@ import GridRuntime
         }
     }
 
-    /// Tells the client that the connection ends, unless it knows.
+    /// Notifies the client that the connection is closing, unless it is closed already.
     func end(through socket: DatagramSocket, at now: Instant) {
         let packets = nextPackets { output in
             session.end(at: now, into: &output)

@@ -1,18 +1,18 @@
-/// What clients of HTTP/3 may cost, whoever they are.
+/// Limits on the resources that HTTP/3 clients may use.
 package struct HTTP3Limits: Hashable, Sendable {
-    /// The first datagrams of further ones are ignored.
+    /// At this many connections, the datagrams of new clients are ignored.
     package var maximumConnectionCount = 32
-    /// The same for the connections of one address.
+    /// The connection limit for one client address.
     package var maximumConnectionCountPerAddress = 16
     /// How many requests may be under way; further ones are refused.
     ///
-    /// A client that breaks its requests off may always send others, so there can be more of them than streams.
+    /// A client that cancels its requests can send others at once, so there can be more requests in progress than streams.
     package var maximumCallCount = 512
     /// The longest body of a request.
     package var maximumBodyByteCount = 16 << 20
-    /// How much all requests and answers may take together.
+    /// The limit on the memory of all buffered requests and responses.
     ///
-    /// Answers for which there is no room are replaced by a refusal; who sends more is cut off.
+    /// A response that does not fit is replaced by a 503. If requests exceed the limit, the connection that holds the most is closed.
     package var maximumHeldByteCount: Int { max(64 << 20, 4 * maximumBodyByteCount) }
 
     /// How long a client may take to connect and to send the header of a request that is not refused.

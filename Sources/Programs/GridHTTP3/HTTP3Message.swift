@@ -3,13 +3,13 @@ package struct HTTP3Request: Hashable, Sendable {
     package let method: String
     /// The path with the query, as it was sent.
     package let target: String
-    /// By their names, which are in lower case; the host that the client asks for is `host`.
+    /// The header fields by lower-case name; the `:authority` pseudo-header appears as `host`.
     package let fields: [String: String]
     package let body: [UInt8]
-    /// Whether the body is longer than it may be; then it is left out.
+    /// Whether the body exceeds the limit, in which case it is omitted.
     package let isTooLong: Bool
 
-    /// Understands names and values that have a zero behind each.
+    /// Parses header fields given as alternating null-terminated names and values.
     init(fields bytes: [UInt8], body: [UInt8] = [], isTooLong: Bool = false) {
         let words = bytes.split(separator: 0, omittingEmptySubsequences: false)
             .map { String(decoding: $0, as: UTF8.self) }
@@ -24,7 +24,7 @@ package struct HTTP3Request: Hashable, Sendable {
     }
 }
 
-/// What an HTTP/3 client is answered.
+/// A response to an HTTP/3 request.
 package struct HTTP3Response: Sendable {
     package let status: Int
     package let fields: [(name: String, value: String)]
@@ -36,11 +36,11 @@ package struct HTTP3Response: Sendable {
         self.body = body
     }
 
-    /// For requests that there is no room for.
+    /// The response when the server is at its limit of requests or memory.
     static let refusalOfLoad = HTTP3Response(
         status: 503, body: Array("the server is overloaded; try again\n".utf8))
 
-    /// The lines of the header, each name and each value with a zero behind it; names are in lower case (RFC 9114, section 4.2).
+    /// The header as alternating null-terminated names and values; names are in lower case (RFC 9114, section 4.2).
     var fieldBytes: [UInt8] {
         var bytes = Array(":status\0\(status)\0".utf8)
         for field in fields { bytes += "\(field.name.lowercased())\0\(field.value)\0".utf8 }

@@ -7,13 +7,13 @@ import GridRuntime
 final class HTTP3Port: @unchecked Sendable {
     // Proof of `@unchecked Sendable`: after `start` every use happens on the thread of the loop, as its watch checks.
 
-    /// A whole request, and the way back to its client.
+    /// A complete request, and the closure that sends its response.
     struct Call: Sendable {
         let request: HTTP3Request
         let answer: @Sendable (HTTP3Response) -> Void
     }
 
-    /// How many datagrams are looked at before the loop looks after others.
+    /// How many reads from the socket are made before yielding to the event loop.
     private static let maximumArrivalCountPerTurn = 64
 
     private let socket: DatagramSocket
@@ -24,9 +24,9 @@ final class HTTP3Port: @unchecked Sendable {
     private let loop: EventLoop
     private var watch: SocketWatch?
     private var timer: LoopTimer?
-    /// By the bytes of the clients' addresses; none of them moves.
+    /// The connections by the bytes of the client's address; connection migration is not supported.
     private var connections: [[UInt8]: HTTP3Connection] = [:]
-    /// How many there have been.
+    /// How many connections have been opened so far, which numbers them.
     private var connectionCount: UInt64 = 0
     /// How many requests wait for their answers, those of clients that have gone included.
     private var callCount = 0
@@ -69,9 +69,9 @@ final class HTTP3Port: @unchecked Sendable {
 
     private func receive() {
         for _ in 0..<Self.maximumArrivalCountPerTurn {
-            // The memory is lent until the closure returns.
+            // Safe because the buffer is not used after the closure returns.
             let isMore = unsafe loop.withReadBuffer { memory in
-                // An error is about an answer that somebody did not want.
+                // An error reports only that an earlier datagram could not be delivered, so it is ignored.
                 guard let arrival = try? unsafe socket.receive(into: memory) else { return false }
                 if let remote = arrival.remote {
                     unsafe arrival.forEachDatagram(in: memory) { take($0, from: remote, to: arrival.local) }
@@ -92,7 +92,7 @@ final class HTTP3Port: @unchecked Sendable {
         case .nothing: break
         case .reply(let bytes):
             unsafe bytes.withUnsafeBytes { bytes in
-                // The bytes are lent for the call; whoever misses them asks again.
+                // Safe because `send` does not keep the pointer. If the reply is lost, the client retries.
                 _ = unsafe socket.send(bytes, segmentByteCount: bytes.count, to: remote, from: local)
             }
         case .session(let session):
@@ -111,7 +111,7 @@ final class HTTP3Port: @unchecked Sendable {
         return count < limits.maximumConnectionCountPerAddress
     }
 
-    /// Has a connection take a datagram, and looks at its requests before the next one, so that refused ones are not kept.
+    /// Passes a datagram to its connection, and handles its requests before the next datagram, so that refused ones are not buffered.
     private func take(_ datagram: Span<UInt8>, of connection: HTTP3Connection, _ key: [UInt8]) {
         connection.receive(datagram, at: loop.now)
         while !connection.isOver, let arrival = connection.takeArrival(at: loop.now) {
@@ -154,7 +154,7 @@ final class HTTP3Port: @unchecked Sendable {
 
     private var heldByteCount: Int { connections.values.reduce(0) { $0 + $1.heldByteCount } }
 
-    /// Sends what there is to say to those with whom something has happened, and lets go of those who are to go.
+    /// Sends the pending packets of active connections, and closes those that are overdue, finished or using too much memory.
     private func respond() {
         while heldByteCount > limits.maximumHeldByteCount,
             let greediest = connections.max(by: { $0.value.heldByteCount < $1.value.heldByteCount })

@@ -17,7 +17,7 @@ package final class HTTP3Server: Sendable {
     private let certificate: Locked<HTTP3Certificate>
     private let limits: HTTP3Limits
 
-    /// Claims the port; nobody is served yet.
+    /// Binds the port without serving requests yet.
     ///
     /// - Throws: ``SocketError`` that names the address.
     package init(
@@ -29,14 +29,14 @@ package final class HTTP3Server: Sendable {
         self.limits = limits
     }
 
-    /// Shows another certificate to those who connect from now on.
+    /// Presents this certificate to the clients that connect from now on.
     package func adopt(_ certificate: HTTP3Certificate) { self.certificate.withLock { $0 = certificate } }
 
     /// Serves requests until the task is cancelled.
     ///
     /// - Parameters:
-    ///   - refusal: what a request is answered before its body is there, or `nil` to go on.
-    ///   - response: what it is answered otherwise.
+    ///   - refusal: the response that rejects a request before its body has arrived, or `nil` to accept the request.
+    ///   - response: the response to an accepted request.
     /// - Throws: ``SocketError`` when the system refuses a thread or a descriptor.
     package func run(
         refusal: @escaping @Sendable (HTTP3Request) -> HTTP3Response? = { _ in nil },
