@@ -14,7 +14,7 @@ private import COpenSSL
 
     private let store: OpaquePointer
 
-    /// `nil` when neither place can be used.
+    /// Loads the certificates; `nil` when neither the file nor the folder can be used.
     init?(file: String?, folder: String?) {
         guard let store = unsafe X509_STORE_new() else { return nil }
         // As in libcurl, an intermediate certificate can be trusted without its root.

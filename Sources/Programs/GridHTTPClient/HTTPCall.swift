@@ -1,4 +1,4 @@
-/// A request to a server somewhere else, for which the caller waits.
+/// A blocking HTTP request to another server.
 ///
 /// It goes through the proxy that the environment names, unless the server is on this machine.
 /// Calls from all threads share the open connections and the CA certificates; see ``TransferPool``.
@@ -9,15 +9,15 @@ package struct HTTPCall: Sendable {
         /// The header, by names in lower case.
         package let fields: [String: String]
         package var body: [UInt8] = []
-        /// How long the server wants to be left alone, if it says so.
+        /// The server's `Retry-After` delay, if it sent one.
         package let pause: Duration?
     }
 
-    /// There is no answer; whether the server has done something nobody knows.
+    /// The call got no response; it is unknown whether the server executed the request.
     package struct Failure: Error, Hashable, Sendable {
-        /// Why, in the words of the library.
+        /// libcurl's error message.
         package let details: String
-        /// Whether the server's certificate is the cause, or the CA certificates are; a repetition would fail too.
+        /// Whether certificate verification failed or the CA certificates are unusable; a retry would fail too.
         package var isDistrusted = false
     }
 
@@ -34,16 +34,16 @@ package struct HTTPCall: Sendable {
         }
     }
 
-    /// Answers of this length are cut off: nobody here asks for that much.
+    /// A response body longer than this fails the call; no caller needs that much.
     private static let maximumAnswerByteCount = 256 << 20
 
     package let method: String
     package let url: String
     /// Lines of the header, such as `Accept: text/plain`.
     package let fields: [String]
-    /// `nil` for a request without one.
+    /// The request body; `nil` for a request without one.
     package let body: [UInt8]?
-    /// For the whole call; zero for none, and then ``silence`` ends it.
+    /// The timeout of the whole call; with zero, only the inactivity timeout ``silence`` applies.
     package var timeout = Duration.seconds(10)
     package var silence = Duration.seconds(60)
     package var signer: Signer?
@@ -71,7 +71,7 @@ package struct HTTPCall: Sendable {
         return answer
     }
 
-    /// The same, but the body goes to `receive` as it arrives, which ends the call with a failure by returning `false`.
+    /// Sends the request and passes the response body to `receive` as it arrives; the call fails if `receive` returns `false`.
     package func answer(_ receive: ([UInt8]) -> Bool) throws(Failure) -> Answer {
         let pool = try TransferPool.shared(for: self)
         let transfer = try pool.take()

@@ -8,7 +8,7 @@ private import CCURL
 
 /// A blocking stream of bytes to a server, for protocols other than HTTP; libcurl resolves the name and speaks TLS.
 ///
-/// Memory safety: the handle lives as long as the connection, and every other pointer is lent for one call, with its length.
+/// Memory safety: the handle lives as long as the connection, and every other pointer is used for one call only, with its length.
 @safe package final class ServerConnection {
     /// Paths of files in PEM.
     ///
@@ -29,7 +29,7 @@ private import CCURL
     }
 
     private static let connectTimeoutInSeconds = 10
-    /// How long the server may neither take nor send a byte.
+    /// The inactivity timeout of a send or a receive.
     private static let silenceInSeconds: Int32 = 60
 
     private let transfer: UnsafeMutableRawPointer?

@@ -85,7 +85,7 @@ private import CCURL
             var receiver = Receiver(receive: receive)
             return unsafe withUnsafeMutablePointer(to: &receiver) { receiver in
                 unsafe (body ?? []).withUnsafeBytes { bytes in
-                    // Even an empty body has an address, so that the request says that it is empty.
+                    // Pass a non-null pointer even for an empty body, so that the request declares an empty body rather than none.
                     let start = unsafe bytes.baseAddress ?? UnsafeRawPointer(receiver)
                     return unsafe cgrid_curl_exchange(
                         handle, call.method, call.url, lines, body == nil ? nil : start, bytes.count,

@@ -20,10 +20,10 @@ final class TransferPool: Sendable {
     private static let plain = TransferPool(authorities: nil, edition: [])
     private static let secured = Locked([Trust: TransferPool]())
 
-    /// `nil` without TLS, and where libcurl has to load them.
+    /// `nil` without TLS, and where libcurl has to load the CA certificates itself.
     let authorities: Authorities?
 
-    /// Tells one state of the file of certificates from another.
+    /// The inode, size and change time of the CA file, which reveal when it has changed.
     private let edition: [Int]
     private let idle = Locked([Transfer]())
 
@@ -32,7 +32,7 @@ final class TransferPool: Sendable {
         self.edition = edition
     }
 
-    /// - Throws: that the CA certificates cannot be read.
+    /// - Throws: a failure if the CA certificates cannot be read.
     static func shared(for call: HTTPCall) throws(HTTPCall.Failure) -> TransferPool {
         guard call.url.prefix(6).lowercased() == "https:" else { return plain }
         let trust =
@@ -41,7 +41,7 @@ final class TransferPool: Sendable {
                 file: variable("SSL_CERT_FILE") ?? Transfer.build.authoritiesFile,
                 folder: variable("SSL_CERT_DIR") ?? Transfer.build.authoritiesFolder)
         let edition = trust.file.map(edition(of:)) ?? []
-        // Calls that come together wait for the first, instead of parsing the same file.
+        // Parse under the lock, so that concurrent calls wait for the first one instead of parsing the same file.
         let pool = secured.withLock { pools -> TransferPool? in
             if let pool = pools[trust], pool.edition == edition { return pool }
             let authorities =
@@ -73,13 +73,13 @@ final class TransferPool: Sendable {
     }
 
     private static func variable(_ name: String) -> String? {
-        // The text is copied at once.
+        // Safe because the string that `getenv` returns is copied at once.
         unsafe getenv(name).map { unsafe String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
     }
 
     private static func edition(of file: String) -> [Int] {
         var status = stat()
-        // The path is lent for the call.
+        // Safe because `stat` does not keep the pointers.
         guard unsafe stat(file, &status) == 0 else { return [] }
         return [
             Int(truncatingIfNeeded: status.st_ino), Int(status.st_size), status.st_ctim.tv_sec,
