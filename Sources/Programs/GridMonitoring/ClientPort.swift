@@ -20,7 +20,7 @@ package protocol TrafficSource: Sendable {
 package enum TrafficBatch: Sendable {
     /// All rows up to a time.
     case rows([UInt8], until: WallTime)
-    /// They came faster than they were fetched, and the recording has ended.
+    /// Requests arrived faster than their rows were fetched, and the recording has ended.
     case overrun
     /// There is no recording with this salt.
     case unknown

@@ -29,6 +29,6 @@ package enum ErrorCause: String, CaseIterable, Sendable {
             }
     }
 
-    /// Whether the cluster has failed the client, and not the other way round.
+    /// Whether the error is the cluster's fault rather than the client's.
     package var isOfServer: Bool { [.timeout, .unavailable, .outOfMemory].contains(self) }
 }

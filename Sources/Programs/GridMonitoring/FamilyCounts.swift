@@ -6,7 +6,7 @@ package struct FamilyCounts: Hashable, Sendable {
         2_500_000,
     ]
 
-    /// The calls in each bucket, without those in the buckets before it.
+    /// The number of calls in each bucket; the counts are not cumulative.
     package private(set) var callCounts = [UInt64](repeating: 0, count: boundsInMicroseconds.count + 1)
     private var nanoseconds: UInt128 = 0
     package private(set) var errorCounts: [ErrorCause: UInt64] = [:]

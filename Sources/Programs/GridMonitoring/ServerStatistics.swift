@@ -6,7 +6,7 @@ package struct ServerStatistics: Hashable, Sendable {
     package var acceptedClientCount: UInt64 = 0
     /// Clients that were turned away, because too many were connected.
     package var rejectedClientCount: UInt64 = 0
-    /// Clients that were closed, because they left too much unread.
+    /// Clients that were disconnected because they left too many replies unread.
     package var backlogOverflowCount: UInt64 = 0
     /// Commands received, those with errors included.
     package var commandCount: UInt64 = 0
