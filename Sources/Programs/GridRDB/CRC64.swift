@@ -7,7 +7,7 @@ struct CRC64 {
     /// Adds the first `count` of `bytes`.
     mutating func combine(_ bytes: [UInt8], count: Int) {
         precondition((0...bytes.count).contains(count), "\(count) of \(bytes.count) bytes")
-        // The array is lent for the call, and has that many bytes.
+        // Safe because `grid_crc64` does not keep the pointer, and the array has at least `count` bytes.
         value = unsafe grid_crc64(value, bytes, count)
     }
 }

@@ -8,11 +8,11 @@ package struct DumpPayload {
     package static var stringOverheadByteCount: Int { 16 }
 
     private static var footerByteCount: Int { 10 }
-    /// A server refuses versions above its own.
+    /// The RDB version that payloads are written with, which is low because a server refuses versions above its own.
     ///
-    /// This is that of Redis 5, and every later Redis and Valkey takes it.
+    /// Version 9 is that of Redis 5, and every later Redis and Valkey accepts it.
     private static var writtenVersion: UInt64 { 9 }
-    /// That of Redis 7.4; Valkey has a layout of its own.
+    /// The RDB version of Redis 7.4, written for hashes with expiring fields; Valkey has a layout of its own.
     private static var versionWithFieldExpiry: UInt64 { 12 }
     /// In Redis 8.6 and later, what modules have attached to the key may precede the type.
     private static var keyMetadataOpcode: UInt8 { 243 }
@@ -25,7 +25,7 @@ package struct DumpPayload {
 
     /// Checks the version and the checksum, and reads the value.
     ///
-    /// With `acceptsLaterVersions` only the type has to be known: a number keeps its layout, and a new layout gets a new number.
+    /// With `acceptsLaterVersions` only the type has to be known: a type number never changes its layout between versions.
     package func content(within limits: RDBLimits, acceptsLaterVersions: Bool = false) throws(RDBProblem)
         -> RDBContent
     {
@@ -112,7 +112,7 @@ package struct DumpPayload {
         append(count: count)
     }
 
-    /// Each expiry precedes its field and value; it is 0 for none, and 1 for the earliest.
+    /// Writes each expiry before its field and value, as 0 for none or as 1 plus its distance from the earliest expiry.
     private mutating func append(expiring fields: [RedisValue.Field]) {
         let earliest = fields.compactMap(\.expiry).min() ?? 0
         bytes.append(RDBType.hashWithEarliestExpiry.rawValue)

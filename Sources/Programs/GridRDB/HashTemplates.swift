@@ -2,7 +2,7 @@
 ///
 /// A file defines each template once and refers to it by number. A payload carries its template in front of the values.
 struct HashTemplates {
-    /// Of all templates of a file, with ``overheadByteCount`` for each name and each template.
+    /// The limit for all templates of a file, counting ``overheadByteCount`` for each name and each template.
     private static let maximumByteCount = 256 << 20
     private static let overheadByteCount = 64
     /// The names of one template are read even where values are not, because their number says where the values end.

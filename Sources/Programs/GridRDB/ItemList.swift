@@ -31,7 +31,7 @@ struct ItemList {
 
     var isOversized: Bool { room < 0 }
 
-    /// How long a ``PackedForm`` may be that is worth reading.
+    /// The maximum length of a ``PackedForm`` that can still be within the limits; -1 once a limit is exceeded.
     var packedRoom: Int { isOversized ? -1 : limits.maximumEncodedByteCount }
 
     /// `nil` stands for an item that was too long to be read.
@@ -43,7 +43,7 @@ struct ItemList {
         items.append(item)
     }
 
-    /// `nil` when an element is incomplete, or a score or an expiry is no number.
+    /// The collection; `nil` when an element is incomplete, or a score or an expiry is not a number.
     var content: RDBContent? {
         guard !isOversized else { return .oversized }
         guard items.count.isMultiple(of: shape.itemCount) else { return nil }

@@ -10,7 +10,7 @@ struct LZFBlock {
     let byteCount: Int
     let expandedByteCount: Int
 
-    /// `nil` when no block of this length expands to that one, so that a bomb costs no memory.
+    /// Returns `nil` for lengths that no LZF block can have, so that a decompression bomb allocates no memory.
     init?(byteCount: UInt64, expandedByteCount: UInt64) {
         guard (1...UInt64(UInt32.max)).contains(byteCount), expandedByteCount <= UInt32.max,
             (1...byteCount * Self.maximumRatio).contains(expandedByteCount),
@@ -23,7 +23,7 @@ struct LZFBlock {
     func expand(_ bytes: [UInt8]) -> [UInt8]? {
         precondition(bytes.count == byteCount, "a block of \(byteCount) bytes has \(bytes.count)")
         var expanded = [UInt8](repeating: 0, count: expandedByteCount)
-        // Both arrays are lent for the call with their lengths, and neither is empty.
+        // Safe because `lzf_decompress` gets both arrays with their lengths and does not keep them, and neither is empty.
         let count = unsafe lzf_decompress(bytes, UInt32(byteCount), &expanded, UInt32(expandedByteCount))
         return count == expandedByteCount ? expanded : nil
     }

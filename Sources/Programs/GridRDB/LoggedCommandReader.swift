@@ -13,7 +13,7 @@ package struct LoggedCommandReader {
         package var byteCount = 0
     }
 
-    /// Of one command; the default `client-query-buffer-limit` of Redis.
+    /// The size limit of one command, which is the default `client-query-buffer-limit` of Redis.
     package static let maximumByteCount = 1 << 30
     private static let argumentOverheadByteCount = 48
     private static let maximumLineByteCount = 1_024

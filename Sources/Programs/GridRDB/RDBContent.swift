@@ -1,15 +1,15 @@
 /// What a key of a file, or a payload, holds.
 package enum RDBContent: Hashable, Sendable {
     case value(RedisValue)
-    /// One of the five types that exceeds the ``RDBLimits``; it was passed over.
+    /// A string, list, set, sorted set or hash that exceeds the ``RDBLimits``; it was skipped.
     case oversized
-    /// Another type, such as `stream` or `module ReJSON-RL`; it was passed over.
+    /// Another type, such as `stream` or `module ReJSON-RL`; it was skipped.
     case unsupported(String)
 }
 
 /// How large a value may be; the memory of a reader is proportional to these.
 package struct RDBLimits: Hashable, Sendable {
-    /// Of a string, or of all elements of a collection, after decompression.
+    /// The maximum size of a string, or of all elements of a collection together, after decompression.
     package let maximumByteCount: Int
     package let maximumElementCount: Int
 

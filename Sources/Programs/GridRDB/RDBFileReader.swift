@@ -54,7 +54,7 @@ package struct RDBFileReader {
     private let version: RDBVersion
     private let limits: RDBLimits
     private var database: UInt64 = 0
-    /// Of the next key.
+    /// The expiry of the next key.
     private var expiry: UInt64?
     private var hasEnded = false
     private var templates = HashTemplates()

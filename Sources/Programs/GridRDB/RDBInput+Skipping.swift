@@ -1,11 +1,11 @@
-// What GridCache has no type for. The format does not say how long a value is, so each has to be walked to its end.
+// Skips the types that GridCache does not support. The format does not say how long a value is, so each is parsed to its end.
 extension RDBInput {
     private static let streamIDByteCount = 16
     private static let timeByteCount = 8
 
     /// Passes over a value or the global data of a module, and returns the name of its type.
     mutating func skipModuleValue() throws(RDBProblem) -> String {
-        // Nine letters of six bits, and a version of ten.
+        // The module ID holds a name of nine 6-bit characters, and a 10-bit version.
         let id = try number()
         let letters = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")
         try skipModuleFields()

@@ -107,7 +107,7 @@ extension RDBInput {
         }
     }
 
-    /// Each expiry precedes its field and value; it is 0 for none, and 1 for the earliest.
+    /// Reads fields that are each preceded by their expiry, as 0 for none or as 1 plus its distance from `earliestExpiry`.
     private mutating func readFieldsOfRedis(earliestExpiry: UInt64, into items: inout ItemList)
         throws(RDBProblem)
     {

@@ -1,15 +1,15 @@
 /// Reads the numbers and strings that the format is made of, front to back, from one chunk of bytes at a time.
 ///
-/// Memory follows the bytes that have arrived, never a length that the input announces.
+/// Allocations grow with the bytes that have arrived, never with a length that the input announces.
 struct RDBInput {
     private var chunk: [UInt8]
     private var position = 0
     /// Where the chunk begins in the input.
     private var chunkOffset = 0
-    /// Where the input ends; `Int.max` if nobody knows.
+    /// Where the input ends; `Int.max` if its length is unknown.
     private let end: Int
     private let nextChunk: (() -> [UInt8])?
-    /// Of the chunks before this one.
+    /// The checksum of the chunks before this one.
     private var earlierChecksum = CRC64()
 
     /// Reads the first `count` of `bytes`.
@@ -24,7 +24,7 @@ struct RDBInput {
 
     var offset: Int { chunkOffset + position }
 
-    /// Of all bytes so far.
+    /// The checksum of all bytes read so far.
     var checksum: UInt64 {
         var checksum = earlierChecksum
         checksum.combine(chunk, count: position)
@@ -105,7 +105,7 @@ struct RDBInput {
         for _ in 0..<count { _ = try number() }
     }
 
-    /// How many things follow, each of which takes a byte at least.
+    /// Reads a count of items, and rejects one that exceeds the remaining bytes, since each item takes at least one.
     mutating func count() throws(RDBProblem) -> Int { try count(beginning: try byte()) }
 
     private mutating func count(beginning first: UInt8) throws(RDBProblem) -> Int {
@@ -117,7 +117,7 @@ struct RDBInput {
 
     // MARK: Strings
 
-    /// A plain string, an integer or a compressed string; `nil` for a longer one than that, which is passed over.
+    /// Reads a plain, integer-encoded or compressed string; skips it and returns `nil` if it exceeds `maximumByteCount`.
     mutating func string(maximumByteCount: Int) throws(RDBProblem) -> [UInt8]? {
         let first = try byte()
         switch first {

@@ -5,7 +5,7 @@ package struct RDBProblem: Error, Hashable, Sendable, CustomStringConvertible {
         /// The file is in this archive format.
         case compressed(String)
         case unknownVersion(Int)
-        /// A type or an opcode whose length cannot be told.
+        /// An unknown type or opcode, which cannot be skipped because its length is unknown.
         case unknownType(UInt8)
         /// The input ends, or a length reaches beyond its end.
         case truncated

@@ -11,6 +11,6 @@ struct RDBVersion: Hashable, Sendable {
 
     var isOfValkey: Bool { number >= 80 }
     var isKnown: Bool { (1...Self.latestOfRedis).contains(number) || number == Self.latestOfValkey }
-    /// Whether a file ends with one.
+    /// Whether a file of this version ends with a checksum.
     var hasChecksum: Bool { number >= 5 }
 }

@@ -27,7 +27,7 @@ package enum RedisValue: Hashable, Sendable {
     case sortedSet([ScoredMember])
     case hash([Field])
 
-    /// A string counts as one.
+    /// The number of elements; 1 for a string.
     package var elementCount: Int {
         switch self {
         case .string: 1
