@@ -35,7 +35,7 @@ package final class RESPServer: ClientPort {
         let credentials: TLSCredentials?
     }
 
-    /// Of how many clients that are turned away it is made sure at a time that they can read why.
+    /// How many rejected connections may linger at a time so that their clients can read the error.
     private static let maximumLingeringCount = 16
     /// For so long after the start, clients wait for the node to join instead of getting `LOADING`.
     private static let joinTimeout = Duration.seconds(1)
@@ -57,10 +57,10 @@ package final class RESPServer: ClientPort {
     private let turn = Atomic<UInt>(0)
     private let started = Locked<Administration?>(nil)
 
-    /// Claims the port; nobody is served yet.
+    /// Binds the ports without serving clients yet.
     ///
-    /// Without `users` everybody may do everything. With `credentials` clients have to speak TLS.
-    /// `onEvent` runs on any thread; clients can cause occurrences at will.
+    /// Without `users`, clients need not authenticate and may run every command. With `credentials`, clients have to use TLS.
+    /// `onEvent` runs on any thread, and clients can trigger it as often as they like.
     ///
     /// - Throws: ``SocketError`` that names the address.
     package init(
@@ -96,7 +96,7 @@ package final class RESPServer: ClientPort {
 
     package var replicaAddress: NodeAddress? { replicaListener?.boundAddress }
 
-    /// Whether clients follow this node's word to another one, which takes them a moment.
+    /// Whether Sentinel or Redis Cluster clients can be redirected to another node, which takes them a moment.
     package var redirectsClients: Bool { configuration.session.isCluster || sentinelListener != nil }
 
     /// `nil` before the start.
@@ -113,7 +113,7 @@ package final class RESPServer: ClientPort {
         return totals
     }
 
-    /// How many clients may be connected; those who are stay when it is lowered; from any thread.
+    /// The limit on connected clients, settable from any thread; lowering it disconnects no client.
     package var maximumClientCount: Int {
         get { counters.maximumClientCount }
         set { counters.maximumClientCount = newValue }
@@ -209,7 +209,7 @@ package final class RESPServer: ClientPort {
 
     /// Frees the ports except that of Sentinel; from any thread.
     ///
-    /// Who is connected stays until the node refuses requests.
+    /// Existing connections stay open until the node stops accepting requests.
     package func stopAccepting(on node: NodeDriver) {
         node.loops[0].submit { [self] in
             for listener in [listener, unixListener, memcachedListener, replicaListener] { listener?.close() }
@@ -219,7 +219,7 @@ package final class RESPServer: ClientPort {
         }
     }
 
-    /// Has the next plane serve a new client.
+    /// Assigns a new client to a data plane, round-robin.
     private func receive(
         _ socket: AcceptedSocket, at endpoint: Endpoint, on loop: EventLoop,
         _ administration: Administration
@@ -257,7 +257,7 @@ package final class RESPServer: ClientPort {
         if !isTaken { counters.clientLeft() }
     }
 
-    /// Tells a client in words that it knows that it is one too many.
+    /// Rejects a client that exceeds the limit, with the error that Redis or memcached would send.
     private func turnAway(_ socket: AcceptedSocket, at endpoint: Endpoint, on loop: EventLoop) {
         // A connection that broke meanwhile needs no answer.
         let session = endpoint.credentials?.makeSession(.accepting)
@@ -266,7 +266,7 @@ package final class RESPServer: ClientPort {
             endpoint.dialect != .memcached
             ? "-ERR max number of clients reached" : "ERROR Too many open connections"
         let reply = Array("\(words)\r\n".utf8)
-        // Who is turned away must not use up the descriptors: beyond a few, the reply is no longer waited for.
+        // Rejected clients must not use up the descriptors, so beyond a few, close without waiting for the client to read the error.
         guard counters.beginTurningAway(maximum: Self.maximumLingeringCount) else {
             stream.write(reply)
             return stream.closeAfterFlush()

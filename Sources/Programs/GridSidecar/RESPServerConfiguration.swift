@@ -20,11 +20,11 @@ package struct RESPServerConfiguration: Hashable, Sendable {
     package var replicaAddress: NodeAddress?
     /// Whether clients have to speak TLS.
     var usesTLS = false
-    /// How many clients may be connected; further ones are told so and turned away.
+    /// How many clients may be connected; further ones get an error and are disconnected.
     package var maximumClientCount: Int
-    /// What holds for all connections.
+    /// The settings that all connections share.
     package var session: SessionConfiguration
-    /// What is published of keys until a client changes that.
+    /// The keyspace notifications to publish, until `CONFIG SET` changes them.
     package var keyEvents: KeyEventSelection = []
     /// How many received bytes of a client may wait behind a request that is being carried out.
     package var inputHighWaterByteCount = 256 << 10
@@ -44,7 +44,7 @@ package struct RESPServerConfiguration: Hashable, Sendable {
         self.session = session
     }
 
-    /// Where clients of Redis Cluster are sent: by default to the `bound` port, at `peerHost` if that is open at every address.
+    /// The address announced to clients: by default the `bound` one, with `peerHost` in place of a wildcard host.
     func addressForClients(bound: NodeAddress, peerHost: String) -> NodeAddress {
         let hosts = [announcedAddress?.host, bound.host].compactMap { $0 }
         let host = hosts.first { $0 != "0.0.0.0" && $0 != "::" } ?? peerHost

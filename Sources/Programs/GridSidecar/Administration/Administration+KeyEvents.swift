@@ -7,7 +7,7 @@ import GridStore
 import GridVersioning
 
 extension Administration {
-    /// From now on publishes the events of keys that are selected, and tells those who track keys what the store removes.
+    /// Starts publishing the selected keyspace notifications, and sending tracking clients invalidations for what the store removes.
     func observeKeys() {
         let keyEvents = facilities.keyEvents
         let directory = configuration.session.isCluster ? directory : nil
@@ -27,7 +27,7 @@ extension Administration {
         keyEvents.observe { publisher.wake() }
     }
 
-    /// Has every member publish the events that are selected; `completion` runs when those that answer do.
+    /// Sends the selection of keyspace notifications to all peers; `completion` runs once each has answered or failed to.
     func shareKeyEvents(
         _ selection: KeyEventSelection, on plane: PlaneDriver, _ completion: @escaping () -> Void
     ) {

@@ -8,12 +8,12 @@ import GridStore
 
 // CONFIG GET and CONFIG SET: what clients and exporters look at, and what can change while the server runs.
 extension Administration {
-    /// What `CONFIG GET` tells: settings that clients and exporters look at, under the names that Redis gives them.
+    /// The settings that `CONFIG GET` reports to clients and exporters, under the names that Redis gives them.
     var settings: [ServerSetting] {
         (fixedSettings + limits + observations + encodings.settings).sorted { $0.name < $1.name }
     }
 
-    /// The one setting that holds for the whole cluster, because a listener hears of events at every node.
+    /// The only setting that applies to the whole cluster, because a subscriber receives the events of every node.
     private static let keyEventsName = "notify-keyspace-events"
 
     private var fixedSettings: [ServerSetting] {
@@ -39,7 +39,7 @@ extension Administration {
     private var limits: [ServerSetting] {
         let store = node.replica.store
         return [
-            // The limit of open files was raised for no more at the start.
+            // It cannot exceed its configured value, because the open-file limit was sized for that at startup.
             ServerSetting(
                 name: "maxclients", number: counters.maximumClientCount,
                 in: 1...self.configuration.maximumClientCount
@@ -48,7 +48,7 @@ extension Administration {
                 name: "maxmemory", number: store.memoryLimitInBytes, in: store.possibleMemoryLimits,
                 parse: Self.byteCount
             ) { byteCount in
-                // A much lower limit takes a while, in which this thread has clients to serve.
+                // Evicting down to a much lower limit takes a while, and must not block this I/O thread.
                 Task.detached { _ = store.setMemoryLimit(byteCount, at: SystemClock().wall) }
             },
             ServerSetting(
@@ -68,7 +68,7 @@ extension Administration {
         ]
     }
 
-    /// What is noted of commands, and who is told.
+    /// The settings of latency monitoring, the slow log and keyspace notifications.
     private var observations: [ServerSetting] {
         let (latencies, slowLog, keyEvents) = (facilities.latencies, facilities.slowLog, facilities.keyEvents)
         let tallies = rosters.flatMap { [$0.tally(of: .redis), $0.tally(of: .memcached)] }
@@ -92,7 +92,7 @@ extension Administration {
                 parse: KeyEventSelection.init(_:),
                 otherwise: "Invalid event class character. Use 'Ag$lshzxeKEtmdn'."
             ) { _ in
-                // It takes effect when it is shared, in the same order at every member.
+                // Nothing to do here: `shareKeyEvents` applies it, so that concurrent changes have the same order at every member.
             },
             ServerSetting(
                 name: "slowlog-log-slower-than", number: Int(slowLog.thresholdInMicroseconds),
@@ -118,20 +118,20 @@ extension Administration {
 
     /// Changes all of these settings or none.
     ///
-    /// One that stays what it is may always be set.
+    /// Setting a parameter to its current value always succeeds, even if it is immutable.
     private func change(_ changes: [AdministrativeAnswer.Setting]) -> AdministrativeAnswer {
         var names: Set<String> = []
         if let repeated = changes.first(where: { !names.insert($0.name).inserted }) {
             return refuse(repeated, "duplicate parameter")
         }
         var applications: [() -> Void] = []
-        // A lower limit evicts by the policy that is set along with it.
+        // Apply the eviction policy first, so that a lower limit in the same command evicts by the new policy.
         let isPolicy = { (change: AdministrativeAnswer.Setting) in change.name == "maxmemory-policy" }
         for change in changes.filter(isPolicy) + changes.filter({ !isPolicy($0) }) {
             guard let current = settings.first(where: { $0.name == change.name }) else {
                 return .refused("ERR Unknown option or number of arguments for CONFIG SET - '\(change.name)'")
             }
-            // The default policy reads like one that can be chosen.
+            // Always apply a policy: the default one is reported as `allkeys-lru`, so an equal name may still be a change.
             guard current.value != change.value || isPolicy(change) else { continue }
             do {
                 applications.append(try current.prepare(change.value))

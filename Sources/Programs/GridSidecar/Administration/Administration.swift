@@ -10,7 +10,7 @@ import GridRuntime
 import GridSnapshot
 import GridStore
 
-/// Answers what only the server as a whole can.
+/// Answers the commands that concern the whole server rather than one connection, such as `INFO`, `CONFIG` and `CLIENT LIST`.
 final class Administration: Sendable {
     let node: NodeDriver
     let configuration: RESPServerConfiguration
@@ -23,10 +23,10 @@ final class Administration: Sendable {
     let trackedKeys: TrackedKeys
     let directory: ClusterDirectory
     let facilities: ClientFacilities
-    /// One for each plane.
+    /// One roster of connections for each data plane.
     let rosters: [ConnectionRoster]
     let startedAt = SystemClock().monotonic
-    /// After how long a client is cut off that asks nothing and listens to nothing; 0 for never.
+    /// Redis's `timeout`: the time after which an idle client without subscriptions is disconnected; 0 for never.
     let idleTimeoutInSeconds = Locked(0)
     let lines = WaitingLines()
     let encodings = EncodingSettings()
@@ -136,7 +136,7 @@ final class Administration: Sendable {
             completion(
                 snapshots.beginSave() ? .begunSaving : .refused("ERR Background save already in progress"))
         case .tellLatestSave:
-            // Before the first save Redis tells its start, which the epoch is.
+            // Before the first save, Redis reports its start time, which is this node's epoch.
             let time = node.snapshots?.statistics.completedAt?.milliseconds ?? node.identity.node.epoch
             completion(.count(Int(time / 1_000)))
         case .tellFrequency(let name):
@@ -164,21 +164,21 @@ final class Administration: Sendable {
         }
     }
 
-    /// Those that `PUBSUB` includes; clients of Redis Cluster ask every master and add up the answers themselves.
+    /// The peers' subscriber counts for `PUBSUB`; `nil` in cluster mode, where clients ask every master and add up the answers.
     private var listedReports: PeerReports? { configuration.session.isCluster ? nil : reports }
 
     private func subscribedNames(_ kind: Topic.Kind) -> Set<[UInt8]> {
         Set(channels.channels(kind)).union(listedReports?.names(kind) ?? [])
     }
 
-    /// Runs the end of something on the loop of whoever asked.
+    /// Runs a request's completion on the loop of the client that sent it.
     private func finish(on loop: EventLoop, _ end: @escaping @Sendable () -> Void) {
         let isTaken = loop.submit(end)
-        // The loop has closed its connections, so nobody waits for the answer.
+        // If the loop has stopped, it has closed its connections, so no client waits for the answer.
         _ = isTaken
     }
 
-    /// Has `part` tell something of the connections of each loop, on that loop, one after the other.
+    /// Calls `part` for each roster in turn, on that roster's loop, and concatenates the results.
     private func gather(
         from index: Int, _ found: [String], _ part: @escaping @Sendable (ConnectionRoster) -> [String],
         _ completion: @escaping @Sendable ([String]) -> Void
@@ -190,7 +190,7 @@ final class Administration: Sendable {
         if !isTaken { gather(from: index + 1, found, part, completion) }
     }
 
-    /// Adds up what the planes have done, each on its own loop, one after the other.
+    /// Adds up the statistics of the data planes, reading each in turn on its own loop.
     private func addPlanes(
         from index: Int, to total: DataPlaneStatistics,
         _ completion: @escaping @Sendable (DataPlaneStatistics) -> Void

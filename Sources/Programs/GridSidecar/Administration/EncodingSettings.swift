@@ -1,6 +1,6 @@
 private import GridCollections
 
-/// The thresholds at which Redis changes how it keeps a collection; set-up scripts change them, and here they have no effect.
+/// Redis's thresholds for the encodings of collections, which are accepted for the sake of setup scripts but have no effect.
 final class EncodingSettings: Sendable {
     private static let standard: [String: Int] = [
         "hash-max-listpack-entries": 128, "hash-max-listpack-value": 64, "list-compress-depth": 0,

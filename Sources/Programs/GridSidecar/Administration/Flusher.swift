@@ -22,9 +22,9 @@ final class Flusher: Sendable {
     /// How many flushes clients have asked for.
     var count: Int { requests.load(ordering: .relaxed) }
 
-    /// Forgets everything, if this node is the whole cluster; a delayed flush is cancelled in any case.
+    /// Removes all entries if this node is the only live member; a delayed flush is cancelled in any case.
     ///
-    /// What one member of several forgets comes back from the others, key by key, at reads and repairs.
+    /// With several members, entries removed here would be restored from the other replicas by reads and repairs.
     func flush() -> AdministrativeAnswer {
         replacePending(by: nil)
         guard node.overview.liveMemberCount <= 1 else { return .sharesEntries }

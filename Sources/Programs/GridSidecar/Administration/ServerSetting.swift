@@ -1,13 +1,13 @@
-/// What `CONFIG GET` tells under one name of Redis, and what `CONFIG SET` does with it.
+/// One Redis configuration parameter: its value for `CONFIG GET`, and how `CONFIG SET` changes it.
 struct ServerSetting {
-    /// Why a value is not taken, in the words of Redis.
+    /// Why a value is rejected, worded as Redis words it.
     struct Refusal: Error {
         let reason: String
     }
 
     let name: String
     let value: String
-    /// Checks another value, and returns what makes it hold.
+    /// Validates a new value, and returns a closure that applies it.
     var prepare: (String) throws(Refusal) -> () -> Void = { _ throws(Refusal) in
         throw Refusal(reason: "can't set immutable config")
     }

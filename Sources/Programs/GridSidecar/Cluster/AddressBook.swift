@@ -2,17 +2,17 @@ import GridDeterminism
 import GridIdentity
 import GridReplication
 
-/// Where the members that have not reported it serve clients, and whom to ask again.
+/// The client addresses of members that have not sent a report, and when to ask again for those still unknown.
 ///
-/// An address holds for a whole life of a member, so each is asked for only until it is known.
+/// An address stays valid for a member's whole epoch, so a member is asked only until its address is known.
 struct AddressBook: Sendable {
     private enum Entry: Sendable {
         case address(NodeAddress)
-        /// It is silent, or serves no clients, perhaps because it is still starting.
+        /// The member did not answer, or serves no clients, perhaps because it is still starting.
         case unknown(retryAt: Instant, interval: Duration)
     }
 
-    /// After how long a member is asked again; doubled each time that it says that it serves no clients.
+    /// The initial delay before a member is asked again; it doubles each time the member answers that it serves no clients.
     static let retryInterval = Duration.seconds(1)
     private static let maximumRetryInterval = Duration.seconds(64)
 
@@ -22,10 +22,10 @@ struct AddressBook: Sendable {
         if case .address(let address) = entries[member] { address } else { nil }
     }
 
-    /// Those who have neither answered nor been found silent: the only ones that a client waits for.
+    /// The members that have neither answered nor timed out yet, which are the only ones that a client waits for.
     func strangers(among members: [NodeID]) -> [NodeID] { members.filter { entries[$0] == nil } }
 
-    /// Forgets who is no longer among `members`, and returns whom to ask now.
+    /// Drops the entries of members that are not in `members`, and returns the members that are due to be asked.
     mutating func takeDue(among members: [NodeID], at now: Instant) -> [NodeID] {
         let present = Set(members)
         entries = entries.filter { present.contains($0.key) }
@@ -38,7 +38,7 @@ struct AddressBook: Sendable {
         }
     }
 
-    /// `answer` is `nil` when the member was silent.
+    /// Records a member's answer, which is `nil` if the request failed or timed out.
     mutating func note(_ answer: MemberAnswer?, of member: NodeID, at now: Instant) {
         if case .serves(let address?) = answer {
             entries[member] = .address(address)

@@ -31,7 +31,7 @@ final class ClusterDirectory: Sendable {
         (self.node, self.exchange, self.usesTLS) = (node, exchange, usesTLS)
     }
 
-    /// From now on learns the addresses of members before a client asks.
+    /// Starts asking for the members' client addresses in the background.
     func start() {
         let plane = node.planes[0]
         plane.loop.submit { [self] in
@@ -45,7 +45,7 @@ final class ClusterDirectory: Sendable {
         }
     }
 
-    /// The topology by what is known now, without the members that are suspected; `nil` before the node takes part.
+    /// The topology as currently known, without suspected members; `nil` before this node has joined.
     var topology: ClusterTopology? {
         let ownership = node.replica.ownership
         guard let localIndex = ownership.localIndex, let localAddress = node.replica.clients.address else {
@@ -73,13 +73,13 @@ final class ClusterDirectory: Sendable {
         return topology
     }
 
-    /// The same, after members that have just joined were asked; `completion` runs on the plane's loop.
+    /// Asks newly joined members for their addresses, then calls `completion` with the topology on the plane's loop.
     func findTopology(on plane: PlaneDriver, _ completion: @escaping (ClusterTopology?) -> Void) {
         let peers = peersWithoutReport
         ask(book.withLock { $0.strangers(among: peers) }, on: plane) { completion(self.topology) }
     }
 
-    /// Where a draining node sends a client for a slot; `nil` if no other node stays.
+    /// Where a draining node redirects a client for a slot; `nil` if no other node can take it.
     ///
     /// That is the slot's master, unless it has started later than this node. In a rolling restart Lettuce may not have seen it return,
     /// and fails a request that is redirected to an unknown address. So the node that has run longest takes its place.
@@ -90,7 +90,7 @@ final class ClusterDirectory: Sendable {
         return staying.min { $0.key.epoch < $1.key.epoch }?.value.address ?? master.address
     }
 
-    /// Carries out a survey; a share is that of the slots which clients are told this node is master of.
+    /// Runs a cluster query; a `share` query is limited to the slots of which clients are told that this node is the master.
     func perform(
         _ clusterQuery: ClusterQuery, on plane: PlaneDriver,
         _ completion: @escaping (Result<ClusterQueryResults, OperationFailure>) -> Void

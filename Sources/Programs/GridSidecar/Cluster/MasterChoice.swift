@@ -3,19 +3,19 @@ import GridIdentity
 
 /// Picks the node that the Sentinel port names to a client.
 ///
-/// The choice depends only on the client's address and on the candidates, so all nodes name the same one. Clients such as Redisson ask
-/// another Sentinel each time, and would otherwise switch without end.
+/// The choice depends only on the client's address and on the candidates, so all nodes name the same one. Clients such as
+/// Redisson ask another Sentinel each time, and would otherwise keep switching masters.
 struct MasterChoice {
     struct Candidate: Hashable {
         let node: NodeID
         /// Where clients reach it.
         let address: NodeAddress
-        /// The host at which its peers reach it, which is often an IP address where the other one is a name.
+        /// The host at which its peers reach it, which is often an IP address even if `address` has a name.
         let peerHost: String
         let zone: String
     }
 
-    /// IPv4 addresses that share fewer bits say nothing about each other's zone.
+    /// IPv4 addresses with a shorter common prefix are not assumed to be in the same zone.
     private static let minimumPrefixLength = 16
 
     let candidates: [Candidate]
@@ -30,7 +30,7 @@ struct MasterChoice {
         return (near.isEmpty ? candidates : near).max { Self.rank($0, for: host) < Self.rank($1, for: host) }
     }
 
-    /// Clouds give each zone subnets of its own.
+    /// Guesses a client's zone from the longest common IPv4 prefix with a candidate, since clouds give each zone its own subnets.
     private func zone(of host: String) -> String? {
         guard let client = Self.number(of: host) else { return nil }
         let lengths = candidates.map {

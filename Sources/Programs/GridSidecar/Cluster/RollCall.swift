@@ -2,7 +2,7 @@ import GridDriver
 import GridIdentity
 import GridReplication
 
-/// One question to several members side by side, so that silent ones cost one timeout together.
+/// Sends one question to several members concurrently, so that unresponsive ones cost only one timeout in total.
 ///
 /// Confined to the thread of the plane's loop.
 final class RollCall {
@@ -11,7 +11,7 @@ final class RollCall {
 
     private init(count: Int) { pendingCount = count }
 
-    /// Calls `completion` with the answers of those who gave one; at once when nobody is asked.
+    /// Calls `completion` with the answers that arrived, or immediately if `members` is empty.
     static func ask(
         _ members: [NodeID], _ question: MemberQuestion, on plane: PlaneDriver,
         _ completion: @escaping ([NodeID: MemberAnswer]) -> Void

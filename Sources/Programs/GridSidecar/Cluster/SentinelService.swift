@@ -5,9 +5,9 @@ import GridIdentity
 import GridMembership
 import GridReplication
 
-/// Names a master to the clients of the Sentinel port, and tells those who subscribe when that changes; from any thread.
+/// Picks a master for each client of the Sentinel port, and notifies subscribers when it changes; thread-safe.
 final class SentinelService: Sendable {
-    /// The subscribers at one host, which are all named the same master.
+    /// The subscribers at one client host, which all get the same master.
     private struct Audience {
         let hub = ChannelHub()
         var master: NodeAddress?
@@ -37,7 +37,7 @@ final class SentinelService: Sendable {
             sentinels: others.sorted { $0.address < $1.address })
     }
 
-    /// Makes changes for the subscriber with this number.
+    /// Applies the subscription changes of the connection whose ID is `number`.
     func apply(
         _ changes: [SubscriptionChange], of number: Int64, at host: String,
         _ receiver: @escaping ChannelHub.Receiver
@@ -69,9 +69,9 @@ final class SentinelService: Sendable {
         }
     }
 
-    /// A node that drains is named only when all do.
+    /// The candidates for master, which include draining nodes only if all ready nodes are draining.
     ///
-    /// A Sentinel that is starting names no master, because it might choose another one than its peers.
+    /// There are none until this node has heard from its peers, because it might choose a different master than they do.
     private func choice(among statuses: [NodeID: ClientReport.Status]) -> MasterChoice {
         guard exchange.isInformed else { return MasterChoice(candidates: []) }
         let ready = node.overview.members.compactMap {

@@ -26,12 +26,12 @@ struct BacklogPolicy {
     static let closingDelay = Duration.seconds(3)
 
     let limitInBytes: Int
-    /// How much the client had read when it was first seen at that count.
+    /// The count of bytes sent to the client, and when that count was first observed.
     private var progress: (sentByteCount: Int, seenAt: Instant)?
 
     init(limitInBytes: Int) { self.limitInBytes = limitInBytes }
 
-    /// Judges a client that was sent `sentByteCount` bytes in all.
+    /// Decides what to do with a client that has been sent `sentByteCount` bytes in total.
     mutating func judge(sentByteCount: Int, backlogByteCount: Int, isAffordable: Bool, at now: Instant)
         -> Verdict
     {

@@ -4,7 +4,7 @@ import GridDriver
 import GridNode
 import GridRuntime
 
-/// Wakes a client whose command is blocked, when its turn in the ``WaitingLines`` has come and when its time is over.
+/// Wakes a client whose command is blocked, when its turn in the ``WaitingLines`` comes or its timeout expires.
 ///
 /// Confined to the thread of its loop.
 ///
@@ -13,12 +13,12 @@ import GridRuntime
 final class BlockedClient: @unchecked Sendable {
     // `@unchecked Sendable`: other threads only submit a job to the loop.
 
-    /// The notice of a change at another member can be lost.
+    /// The command is retried at least this often, because a change notification from another member can be lost.
     private static let longestSleep = Duration.seconds(1)
 
-    /// Whether the command waits for this, and not for an answer.
+    /// Whether the command is waiting to be woken, rather than waiting for the answer to a retry.
     private(set) var isAsleep = false
-    /// A key may have changed between the attempt that failed and the beginning of the wait, too.
+    /// Starts as `true`, because a key may have changed between the failed attempt and the start of the wait.
     private var mayHaveChanged = true
     private var waits: [KeyWaits.Wait] = []
     private var wake: (() -> Void)?

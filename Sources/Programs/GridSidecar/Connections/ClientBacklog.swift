@@ -6,15 +6,15 @@ import GridRuntime
 ///
 /// Confined to the thread of the stream's loop.
 final class ClientBacklog {
-    /// Below so much unread output a client's further requests are carried out.
+    /// A client's further requests run only while its unread output is below this.
     private static let lowWaterByteCount = 256 << 10
-    /// The same while the node is short of buffers.
+    /// The low-water mark while the node's buffer budget is exhausted.
     private static let frugalLowWaterByteCount = 16 << 10
     /// How much output is added at a time for a client that does not read; other clients are served in between.
     private static let stepByteCount = 1 << 20
     /// After a backlog of this size the heap is trimmed.
     private static let trimmedByteCount = 8 << 20
-    /// How often a client is judged while its requests wait.
+    /// How often the policy is evaluated while a client's requests wait.
     private static let period = Duration.milliseconds(250)
 
     /// Called when ``judge(waitingByteCount:)`` is due.
@@ -25,16 +25,16 @@ final class ClientBacklog {
     private let onEvent: @Sendable (ServerEvent) -> Void
     private var policy: BacklogPolicy
     private var timer: LoopTimer?
-    /// Above so much unread output requests wait.
+    /// Requests wait while the unread output exceeds this.
     private var allowedByteCount = ClientBacklog.lowWaterByteCount
     private var isRunningAhead = false
     private var peakByteCount = 0
     private var share = BufferBudget.Share()
     /// How many bytes of requests had been carried out when the replies backed up.
     private var stalledSinceByteCount: Int?
-    /// How much the client had read at the last judgement.
+    /// How many bytes the client had read at the last call of `judge`.
     private var judgedByteCount: Int?
-    /// Whether it had read nothing then since the judgement before.
+    /// Whether the client read nothing between the last two calls of `judge`.
     private(set) var isStalled = false
 
     init(
@@ -49,29 +49,29 @@ final class ClientBacklog {
         stream.onSent = { [unowned self] in count($0) }
     }
 
-    /// Lets the client have less unread output, or as much as usual; call it only while no requests are held back.
+    /// Switches between the reduced and the normal low-water mark; call it only while no requests are held back.
     func setFrugal(_ isFrugal: Bool) {
         allowedByteCount +=
             (isFrugal ? Self.frugalLowWaterByteCount : Self.lowWaterByteCount) - stream.lowWaterMark
         stream.lowWaterMark = isFrugal ? Self.frugalLowWaterByteCount : Self.lowWaterByteCount
     }
 
-    /// Whether the client has replies to read before more can be expected of it.
+    /// Whether the client's unread output exceeds the low-water mark.
     var hasUnreadReplies: Bool { stream.queuedByteCount > stream.lowWaterMark }
 
     /// Whether the unread output, with `waitingByteCount` bytes of requests, is above the limit.
     func exceedsLimit(waitingByteCount: Int) -> Bool { measure(waitingByteCount) > policy.limitInBytes }
 
-    /// Returns whether a pushed message may be queued; if not, that is reported and the client is to be closed.
+    /// Returns whether a pushed message may be queued; if not, it reports the overflow and the caller must close the connection.
     ///
-    /// Back-pressure cannot slow down those who publish, so there is no grace period.
+    /// Back-pressure cannot slow down publishers, so there is no grace period.
     func admitsMessage() -> Bool {
         guard exceedsLimit(waitingByteCount: 0) else { return true }
         reportOverflow()
         return false
     }
 
-    /// Returns whether requests have to wait for the client to read; if so, ``onDue`` follows.
+    /// Returns whether requests have to wait for the client to read; if so, it schedules ``onDue``.
     func holdsRequestsBack() -> Bool {
         count(stream.queuedByteCount)
         guard stream.queuedByteCount > allowedByteCount else { return false }
@@ -79,7 +79,7 @@ final class ClientBacklog {
         return true
     }
 
-    /// Judges the client; after `wait`, ``onDue`` follows again, and `close` has been reported.
+    /// Evaluates the policy; it schedules ``onDue`` again for `wait`, and reports the overflow for `close`.
     func judge(waitingByteCount: Int, receivedByteCount: Int) -> BacklogPolicy.Verdict {
         let start = stalledSinceByteCount ?? receivedByteCount - waitingByteCount
         stalledSinceByteCount = start

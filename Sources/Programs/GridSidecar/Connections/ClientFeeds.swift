@@ -11,13 +11,13 @@ struct ClientFeeds {
     /// Has the client's session write something; it is called on any thread.
     let deliver: @Sendable (@escaping Push) -> Void
 
-    /// Any connection may be named as the one that is told for another one.
+    /// Registers the connection as a target that `CLIENT TRACKING … REDIRECT` can name.
     func open() {
         administration.facilities.trackers[id] = { [deliver] invalidation in deliver { $0.push(invalidation) }
         }
     }
 
-    /// Returns the topics that the other members have to hear of.
+    /// Applies subscription changes, and returns the topics whose subscriber counts must be announced to the other members.
     func resubscribe(_ changes: [SubscriptionChange]) -> [Topic] {
         let receiver: ChannelHub.Receiver = { [deliver] message, pattern in
             deliver { $0.push(message, matching: pattern) }
@@ -34,7 +34,7 @@ struct ClientFeeds {
         administration.facilities.monitor.insert(id) { [deliver] line in deliver { $0.pushCommand(line) } }
     }
 
-    /// Ends all of it, with the changes that end the client's subscriptions.
+    /// Disconnects the client from all feeds; `changes` are those that cancel its subscriptions.
     func close(after changes: [SubscriptionChange]) {
         if !changes.isEmpty { administration.exchange.announce(resubscribe(changes)) }
         administration.facilities.trackers[id] = nil

@@ -3,17 +3,17 @@ import GridDeterminism
 import GridMonitoring
 import GridRuntime
 
-/// The connections of one loop, which are looked at now and then.
+/// The connections of one event loop, which are checked periodically for stalls and idleness.
 ///
-/// Confined to the thread of its loop, apart from what is counted.
+/// Confined to the thread of its loop, except for the statistics.
 final class ConnectionRoster: @unchecked Sendable {
-    // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, as the
-    // timer checks. The tallies never change places and are `Sendable` themselves.
+    // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, as the timer checks.
+    // The tallies are constants and are `Sendable` themselves.
 
-    /// Who does nothing for two looks that he has to do is cut off, so in less than ten seconds.
+    /// The interval between checks; a client that is stalled at two in a row is disconnected, which takes under ten seconds.
     private static let period = Duration.seconds(4)
 
-    /// So that many waiting connections do not have the loop go through all of them without end.
+    /// The shortest delay before paused connections are resumed, so that many of them cannot keep the loop busy rechecking.
     private static let minimumPause = Duration.milliseconds(10)
 
     let loop: EventLoop
@@ -32,7 +32,7 @@ final class ConnectionRoster: @unchecked Sendable {
     private var connections: [Int64: RESPConnection] = [:]
     private var timer: LoopTimer?
     private var audit: ReplicationAudit?
-    /// Fires when connections are to look whether they still have to wait.
+    /// Fires when paused connections should recheck whether they still have to wait.
     private var pauseTimer: LoopTimer?
     private var resumesAt = Instant.distantFuture
 
@@ -54,16 +54,16 @@ final class ConnectionRoster: @unchecked Sendable {
         }
     }
 
-    /// What all clients have asked; from any thread.
+    /// The command statistics of this loop's Redis and memcached clients; safe to read from any thread.
     ///
-    /// What has the same name in both dialects is one command.
+    /// Commands with the same name in both protocols are counted together.
     var commandStatistics: CommandStatistics {
         var statistics = redisTally.statistics
         statistics.add(memcachedTally.statistics)
         return statistics
     }
 
-    /// The same by family, which a reset does not change.
+    /// The command statistics by family, which `CONFIG RESETSTAT` does not reset.
     var families: [[CommandFamily: FamilyCounts]] { [redisTally.families, memcachedTally.families] }
 
     func resetCommandStatistics() {
@@ -93,7 +93,7 @@ final class ConnectionRoster: @unchecked Sendable {
         endWaiting()
     }
 
-    /// Has all connections go on after some time at the latest; those that still have to wait then ask again.
+    /// Resumes all paused connections after `delay` at the latest; those that still have to wait call this again.
     func resumeAll(after delay: Duration) {
         let due = SystemClock().monotonic + max(delay, Self.minimumPause)
         guard due < resumesAt else { return }
@@ -104,7 +104,7 @@ final class ConnectionRoster: @unchecked Sendable {
         pauseTimer = timer
     }
 
-    /// Has all connections go on that may have had to wait.
+    /// Resumes all paused connections now.
     func resumeAll() {
         endWaiting()
         for connection in Array(connections.values) { connection.resumeAfterPause() }
@@ -117,18 +117,18 @@ final class ConnectionRoster: @unchecked Sendable {
         resumesAt = .distantFuture
     }
 
-    /// From when the node `isClosing`, closes each connection that is between two requests.
+    /// Polls `isClosing`, and once it returns `true`, closes each connection that is between two requests.
     func dismissAll(when isClosing: @escaping @Sendable () -> Bool) {
         if isClosing() {
             for connection in Array(connections.values) { connection.dismiss() }
         }
-        // It ends with the loop.
+        // The polling ends when the loop stops.
         _ = loop.schedule(after: .milliseconds(5)) { [self] in if $0 { dismissAll(when: isClosing) } }
     }
 
     func connection(withID id: Int64) -> RESPConnection? { connections[id] }
 
-    /// Those that are selected, in the order in which they came.
+    /// The connections that match `selection`, oldest first.
     func connections(in selection: ClientSelection) -> [RESPConnection] {
         connections.values.filter { $0.isIncluded(in: selection) }.sorted { $0.id < $1.id }
     }

@@ -3,9 +3,9 @@ import GridRuntime
 
 /// Ends a connection in such a way that the client can read the last reply.
 ///
-/// The kernel breaks a connection that is closed while received bytes wait unread, and the client may then lose what was
-/// sent to it. So the last reply is sent, the sending side shut down, and what the client still sends is read and thrown
-/// away, until it closes too. A client that does not is cut off at a limit of time or of bytes.
+/// The kernel resets a connection that is closed with unread input, and the client may then lose what was sent to it. So this
+/// sends the last reply, shuts down the sending side, and discards the client's further input until it closes too. A client that
+/// does not close is disconnected at a limit of time or of bytes.
 ///
 /// Confined to the thread of the stream's loop. It lives as long as the stream is open.
 final class LingeringEnd {
@@ -13,7 +13,7 @@ final class LingeringEnd {
     static let timeout = Duration.seconds(5)
     /// How many more bytes a client may send meanwhile.
     static let maximumDiscardedByteCount = 256 << 20
-    /// How much a client must read within the timeout to get another one.
+    /// How much a client must read within the timeout for it to be renewed.
     private static let minimumReadByteCount = 1 << 20
 
     private let stream: TCPStream
@@ -33,7 +33,7 @@ final class LingeringEnd {
         stream.onClosed = { _ in end.finish() }
         end.timer.onFire = { end.timedOut() }
         stream.resumeReading()
-        // The reply is what will be drained.
+        // With a mark of 0, `onDrained` fires only when the whole reply has been sent.
         stream.lowWaterMark = 0
         stream.write(reply)
         end.startTimeout()
@@ -57,7 +57,7 @@ final class LingeringEnd {
     }
 
     private func shutDown() {
-        // A connection that broke meanwhile is reported as closed.
+        // If the connection has broken meanwhile, close the stream so that `onClosed` fires.
         if !stream.shutDownSending() { stream.closeAfterFlush() }
     }
 
@@ -68,7 +68,7 @@ final class LingeringEnd {
 
     private func cutOff() {
         stream.close()
-        // No callback follows.
+        // `close()` does not call `onClosed`.
         finish()
     }
 

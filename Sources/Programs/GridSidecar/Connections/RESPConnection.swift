@@ -22,7 +22,7 @@ import GridTLS
 final class RESPConnection: RequestSource, @unchecked Sendable {
     // `@unchecked Sendable`: a reference may travel through the closures of administrative requests, but every use
     // happens on the loop's thread, as the stream checks.
-    // What every request uses goes without checks for overlapping access: nothing that the session calls comes back here.
+    // The properties on the hot path skip exclusivity checks. That is safe because nothing that the session calls re-enters this object.
 
     private let stream: TCPStream
     private let backlog: ClientBacklog
@@ -37,39 +37,39 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private let inputHighWaterByteCount: Int
     @safe @exclusivity(unchecked) private var session: CommandSession
     @safe @exclusivity(unchecked) private var isAdvancing = false
-    /// Whether the session goes on at the end of this iteration.
+    /// Whether `advance()` is scheduled for the end of this loop iteration.
     @safe @exclusivity(unchecked) private var isDue = false
     @safe @exclusivity(unchecked) private var isAwaitingDrain = false
-    /// Whether the budget was exhausted when that was last looked at.
+    /// Whether the buffer budget was exhausted when it was last checked.
     @safe @exclusivity(unchecked) private var isFrugal = false
-    /// The bytes of the requests of a command that is in progress alone.
+    /// The size of the in-flight requests of a command that runs alone, outside the pipeline.
     @safe @exclusivity(unchecked) private var awaitedByteCount = 0
     @safe @exclusivity(unchecked) private var hasYielded = false
     private var isReadingPaused = false
     private var isClosed = false
-    /// There is one while the client keeps keys in its own memory.
+    /// Set while the client has `CLIENT TRACKING` on.
     @safe @exclusivity(unchecked) private var tracking: ClientTracking?
-    /// There is one while a command is blocked.
+    /// Set while a command is blocked.
     @safe @exclusivity(unchecked) private var blockedClient: BlockedClient?
     private let sentinelHost: String?
-    /// The topics whose subscribers have changed; the confirmations wait until the other members count them.
+    /// The topics whose subscribers have changed; the client's confirmations wait until the other members have the new counts.
     @safe @exclusivity(unchecked) private var unannounced: [Topic] = []
     @safe @exclusivity(unchecked) private var isAnnouncing = false
     private var isMonitoring = false
-    /// Whether the client asked for its own end.
+    /// Whether the client has killed its own connection, which closes after the reply.
     private var endsAfterReply = false
     private var progress = ClientProgress()
     @safe @exclusivity(unchecked) private var receivedByteCount = 0
     @safe @exclusivity(unchecked) private var countedCommandCount: UInt64 = 0
 
-    /// Serves a client that was counted in, until its connection ends.
+    /// Serves a client that `ServerCounters` has admitted, until its connection ends.
     static func serve(
         _ client: ClientConnection, _ socket: AcceptedSocket, securedBy tls: TLSSession?,
         on plane: PlaneDriver,
         _ configuration: RESPServerConfiguration, administration: Administration, roster: ConnectionRoster,
         counters: ServerCounters, onEvent: @escaping @Sendable (ServerEvent) -> Void
     ) {
-        // A client that is gone already is not missed.
+        // This fails if the client has already disconnected, which needs no report.
         guard let stream = try? TCPStream.adopt(socket, on: plane.loop, securedBy: tls) else {
             return counters.clientLeft()
         }
@@ -154,7 +154,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         advance()
     }
 
-    /// Goes on with a request that had to wait for the end of a pause.
+    /// Resumes a request that was postponed, for example by `CLIENT PAUSE`.
     func resumeAfterPause() {
         if session.isPostponed, !isClosed { advance() }
     }
@@ -192,7 +192,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
 
     // MARK: Supervision
 
-    /// After how long it is looked again, at the latest, whether a client still has to wait.
+    /// The longest time before a paused client rechecks whether it still has to wait.
     private static let maximumPause = Duration.seconds(60)
 
     var id: Int64 { session.connectionID }
@@ -203,10 +203,10 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         session.description(at: now, unsentByteCount: stream.queuedByteCount)
     }
 
-    /// Cuts the client off if it was behind at the last look already, and has not come forward, or if it has been idle for too long.
+    /// The periodic check, which disconnects a client that has been behind without progress since the last one, or idle for too long.
     ///
-    /// Behind is who has begun a request and sends hardly anything of the rest, and who has to authenticate and does not. A client
-    /// that has replies to read first is not, nor is one that the node does not read from.
+    /// A client is behind if it has sent only part of a request, or has yet to authenticate. A partial request does not count
+    /// while the client has replies to read first, or while the node is not reading from it.
     func look() {
         let timeout = Duration.seconds(administration.idleTimeoutInSeconds.withLock { $0 })
         let isOver = progress.hasStalled(
@@ -217,26 +217,26 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             isIdle: timeout > .zero && !isMonitoring && session.idleTime(at: replica.wall) > timeout)
         guard !isOver else { return cutOff() }
         session.releaseMemory(above: roster.keptByteCount)
-        // Nothing else tells a blocked client that the budget has room again.
+        // Nothing else resumes reading from a blocked client once the buffer budget has room again.
         if isReadingPaused { adjustReading() }
         backlog.trimIfWorkedOff(waitingByteCount: session.bufferedByteCount)
     }
 
-    /// Which members have made the client's writes.
+    /// Which members executed the client's writes.
     var writes: WriteTrail {
         get { session.writes }
         _modify { yield &session.writes }
     }
 
-    /// Where the ``ReplicationAudit`` asks about them; `nil` for a client of memcached, which has no `WAIT`.
+    /// The plane and replica through which ``ReplicationAudit`` checks those writes; `nil` for memcached, which has no `WAIT`.
     var auditing: (plane: PlaneDriver, replica: Replica)? { session.speaksRedis ? (plane, replica) : nil }
 
-    /// Ends the connection; if the client itself asked for that, after its reply.
+    /// Closes the connection for `CLIENT KILL`; if the client is killing itself, only after the reply.
     func endByRequest(of clientID: Int64) {
         if clientID == id { endsAfterReply = true } else { cutOff() }
     }
 
-    /// Ends the connection of a node that leaves, unless the client is within a request or waits for a reply.
+    /// Closes the connection because this node is leaving, unless the client is within a request or waits for a reply.
     ///
     /// A pool then finds it closed before it sends a request that would be lost.
     func dismiss() {
@@ -249,7 +249,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private func cutOff() {
         guard !isClosed else { return }
         stream.close()
-        // No callback follows.
+        // `close()` does not call `onClosed`.
         closed()
     }
 
@@ -269,7 +269,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             if tracking != nil, !session.isWithinCommand { pushInvalidations() }
             let step = session.next(at: now, using: replica)
             if blockedClient != nil, !session.isBlocking { blockedClient.take()?.end() }
-            // A client that loses its connection finds another node; an error it may pass on to its user.
+            // Close instead of replying with an error: a client reconnects to another node, but may pass an error on to its user.
             if step.asksCluster, !replica.acceptsRequests { return end() }
             switch step {
             case .performAll(let requests): performAll(requests, at: now)
@@ -331,7 +331,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         }
     }
 
-    /// Cuts off a client that speaks HTTP, as Redis does: whatever it sent may not come from its user.
+    /// Disconnects a client that speaks HTTP, as Redis does, because it may be a cross-protocol attack through a browser.
     private func abort() {
         onEvent(.crossProtocolRequest(remoteAddress: stream.remoteAddress?.description ?? "?"))
         cutOff()
@@ -377,7 +377,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         RequestGroup.perform(requests, part: session.awaitedPart, on: plane, of: node, at: now) {
             [self] answers in
             awaitedByteCount = 0
-            // Others are told of a change even if its client has gone.
+            // Tracking clients and keyspace subscribers are notified of a change even if its writer has disconnected.
             note(requests, answers, as: events)
             guard !isClosed else { return }
             guard !answers.contains(where: \.isOfShutdown) else { return end() }
@@ -405,14 +405,14 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             ?? BlockedClient(of: id, for: awaited, in: administration, on: plane.loop) { [self] in
                 session.resume(at: replica.wall)
                 advance()
-                // A client that has replies to read first holds up nobody else.
+                // A client that has replies to read first must not hold up the clients that wait for it.
                 if isAwaitingDrain { administration.lines.rest(id) }
             }
         self.blockedClient = blockedClient
         if !blockedClient.sleep(until: end) { session.resume(at: replica.wall) }
     }
 
-    /// Holds the replies back until those whom the latest command has woken are served; returns whether it does.
+    /// Holds the replies back until the blocked clients that the latest command woke have retried; returns whether it does.
     private func awaitsBlockedClients() -> Bool {
         guard blockedClient == nil, !session.isWithinCommand, session.mayHaveFed else { return false }
         return administration.lines.whenAtRest { [self, loop = plane.loop] in
@@ -460,7 +460,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         tracking?.adopt(session.tracking)
     }
 
-    /// Passes the changes of tracked keys to the session, or ends tracking if the client has; returns whether there were any.
+    /// Passes pending invalidations to the session, or ends tracking if the client turned it off; returns whether there were any.
     @discardableResult
     private func pushInvalidations() -> Bool {
         if !session.tracking.isOn { tracking.take()?.end() }
@@ -469,7 +469,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         return !invalidations.isEmpty
     }
 
-    /// Has the session write something that the client listens for.
+    /// Sends the client a pushed message, which `push` writes to the session.
     private func deliver(_ push: (inout CommandSession) -> Void = { _ in }) {
         guard !isClosed else { return }
         push(&session)
@@ -494,7 +494,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         if !isSent, !isAwaitingDrain { isAwaitingDrain = backlog.holdsRequestsBack() }
     }
 
-    /// Returns whether none of the replies has to wait.
+    /// Writes the replies to the stream; returns `true` if none of them remains queued.
     @inline(__always)
     private func pass(_ replies: Span<UInt8>, atOnce: Bool) -> Bool {
         roster.traffic.count(sent: replies.count)

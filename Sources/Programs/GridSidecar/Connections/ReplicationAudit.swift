@@ -7,10 +7,10 @@ import GridReplication
 import GridRuntime
 import GridVersioning
 
-/// Finds out how many replicas hold the forwarded writes of a loop's connections: soon after the writes, and again after a crash.
+/// Asks how many replicas hold the forwarded writes of a loop's connections: soon after the writes, and again after a member crashes.
 ///
-/// Only a write's primary knows that. Without this, its crash would make the next `WAIT` report 0 for writes that were replicated long
-/// before. A run costs one message to each member that has made writes since the last one, however many connections there are.
+/// Only a write's primary knows that count. Without the audit, its crash would make the next `WAIT` report 0 for writes that were replicated
+/// long before. A run sends one message to each member that has executed writes since the last run, however many connections there are.
 final class ReplicationAudit {
     private struct Item {
         let connection: RESPConnection
@@ -20,7 +20,7 @@ final class ReplicationAudit {
 
     /// Which writes share a question.
     private struct Subject: Hashable {
-        /// `nil` for all that are gone, because every member answers for those.
+        /// The member that executed the writes; `nil` for all departed members, because every remaining member answers for those.
         let member: OriginTag?
         let survival: ReplicaQuestion.Survival
     }
@@ -28,7 +28,7 @@ final class ReplicationAudit {
     private static let timeout = Duration.seconds(1)
     private static let shortestPause = Duration.milliseconds(250)
     private static let longestPause = Duration.seconds(4)
-    /// The pause for each member, and as much again for every thousand connections: a run looks at every pair of the two.
+    /// The pause per member, added again for every thousand connections, because a run costs members times connections.
     private static let pausePerMember = Duration.milliseconds(25)
 
     private let timer: LoopTimer
@@ -63,7 +63,7 @@ final class ReplicationAudit {
     private static func items(of connections: [RESPConnection], under ownership: Ownership) -> [Subject:
         [Item]]
     {
-        // The copies that a crash has cost are not back before the handoffs are over.
+        // Replicas lost in a crash are not restored until the handoffs end, so ignore the crash until then.
         let crashCount = ownership.outboxes.contains { $0?.isHandingOff == true } ? 0 : ownership.crashCount
         let members = Set(ownership.table.members.map { OriginTag(of: $0.id) })
         var items: [Subject: [Item]] = [:]

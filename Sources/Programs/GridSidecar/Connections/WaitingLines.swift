@@ -4,8 +4,8 @@ private import Synchronization
 
 /// The blocked clients of a node, in the order in which they began to wait for each key; all loops share it.
 ///
-/// A change stirs only the first in line, and the next when that one has left. Whoever has made the change can wait until they are
-/// served, so that its next command sees the list as it would in Redis.
+/// A change wakes ("stirs") only the first client in line, and the next one when the first has left. The writer can wait until
+/// the woken clients have retried, so that its next command sees the list as it would in Redis.
 final class WaitingLines: Sendable {
     typealias Job = @Sendable () -> Void
 
@@ -22,7 +22,7 @@ final class WaitingLines: Sendable {
         var watchers: [(remainingCount: Int, resume: Job)] = []
     }
 
-    /// Under steady load the lines never come to rest, so a watcher waits for so many attempts at most.
+    /// Under steady load some client is always retrying, so a writer waits for at most this many retries.
     private static var watchedAttemptCount: Int { 16 }
 
     private let state = Locked(State())
@@ -31,7 +31,7 @@ final class WaitingLines: Sendable {
     /// How many clients are blocked.
     var count: Int { state.withLock { $0.waiters.count } }
 
-    /// Whether a client was woken and has not tried yet.
+    /// Whether a client was woken and has not retried yet.
     var isStirring: Bool { stirredCount.load(ordering: .acquiring) > 0 }
 
     /// `wake` is called on any thread, and must be brief.
@@ -42,14 +42,14 @@ final class WaitingLines: Sendable {
         }
     }
 
-    /// A key has changed that a connection waits for.
+    /// Reports a change of a key that the connection waits for, and wakes the connection if it is first in line.
     func stir(_ id: Int64, in line: Awaited) {
         state.withLock { state in
             if state.lines[line]?.first == id { stir(id, &state) }
         }
     }
 
-    /// A connection has tried, and found nothing.
+    /// Records that a woken connection has retried and found nothing.
     func rest(_ id: Int64) {
         state.withLock { state in
             if state.waiters[id]?.isStirred == true { settle(id, &state) }
@@ -73,7 +73,7 @@ final class WaitingLines: Sendable {
         }
     }
 
-    /// Has `resume` called, on any thread, once those who were woken have tried; returns `false` if they have already.
+    /// Calls `resume`, on any thread, once all woken clients have retried; returns `false`, and does not call it, if they already have.
     func whenAtRest(_ resume: @escaping Job) -> Bool {
         state.withLock { state in
             guard isStirring else { return false }

@@ -2,9 +2,9 @@ import GridCollections
 import GridCommands
 import GridReplication
 
-/// Who listens to which channel at this node; from any thread.
+/// The channel and pattern subscriptions of this node's clients; thread-safe.
 final class ChannelHub: Sendable {
-    /// Takes a message, and the pattern that it matched if it was not its channel that was asked for; on any thread.
+    /// Receives a message on any thread, with the pattern that it matched or `nil` for a channel subscription.
     typealias Receiver = @Sendable (_ message: ChannelMessage, _ pattern: GlobPattern?) -> Void
 
     private struct State {
@@ -14,7 +14,7 @@ final class ChannelHub: Sendable {
 
     private let state = Locked(State())
 
-    /// Makes changes for the listener with this number.
+    /// Applies the subscription changes of the connection whose ID is `number`.
     func apply(_ changes: [SubscriptionChange], of number: Int64, _ receiver: @escaping Receiver) {
         state.withLock { state in
             for change in changes {
@@ -31,7 +31,7 @@ final class ChannelHub: Sendable {
         }
     }
 
-    /// Gives a message to everybody who wants it; returns how many times.
+    /// Delivers a message to every matching subscription, and returns their number.
     @discardableResult
     func deliver(_ message: ChannelMessage) -> Int {
         let receivers = receivers(of: Topic(of: message))
@@ -39,7 +39,7 @@ final class ChannelHub: Sendable {
         return receivers.count
     }
 
-    /// How many times a message to the channel would be given.
+    /// How many subscriptions a message to the channel would be delivered to.
     func receiverCount(of channel: Topic) -> Int { receivers(of: channel).count }
 
     private func receivers(of channel: Topic) -> [(receive: Receiver, pattern: GlobPattern?)] {
@@ -56,7 +56,7 @@ final class ChannelHub: Sendable {
         }
     }
 
-    /// The channels or patterns of a kind that somebody listens to.
+    /// The channels or patterns of a kind that have at least one subscriber.
     func channels(_ kind: Topic.Kind) -> [[UInt8]] {
         state.withLock { state in
             kind == .pattern

@@ -7,7 +7,7 @@ import GridVersioning
 
 /// Turns the changes of keys into the invalidations of one connection.
 ///
-/// They are made between commands: only then is it known which changes were the client's own, and which keys changed together.
+/// Invalidations are built between commands: only then is it known which changes were the client's own, and which keys changed together.
 /// Confined to the thread of the connection's loop.
 final class ClientTracking {
     private let keys: TrackedKeys
@@ -17,7 +17,7 @@ final class ClientTracking {
 
     /// `onInvalidation` runs on `loop` when ``takeInvalidations(under:)`` may have some.
     ///
-    /// For a broadcast, a writer on another loop wakes it only at the end of its iteration, when its command has changed all keys.
+    /// In `BCAST` mode, a writer on another loop triggers it only at the end of that loop's iteration, when its command has changed all keys.
     init(
         _ tracking: Tracking, on loop: EventLoop, of administration: Administration,
         onInvalidation: @escaping @Sendable () -> Void
@@ -47,14 +47,14 @@ final class ClientTracking {
         guard tracking.excludesOwnChanges else { return }
         for case (let update, let version?) in request.writes(answeredBy: answer) {
             let expiry: WallTime? = if case .at(let time) = update.expiry { time } else { nil }
-            // A value that has expired on its way is never stored, so this change is all that is heard of its expiry.
+            // A value that expired in transit is never stored, so this change is the only notice of its expiry and must not be suppressed.
             guard expiry.map({ $0 > version.timestamp.wall }) ?? true else { continue }
             ownVersions.latest.insert(version)
             keys.follow(update.key, until: expiry, at: version.timestamp.wall)
         }
     }
 
-    /// What the client is to be told; call it after a command has ended and before the next one reads or writes.
+    /// Takes the pending invalidations; call it after a command has ended and before the next one reads or writes.
     func takeInvalidations(under tracking: Tracking) -> [Invalidation] {
         let backlog = tracker.takeBacklog()
         let changed = backlog.notices.filter { !isOwn($0.version) }.map(\.key)

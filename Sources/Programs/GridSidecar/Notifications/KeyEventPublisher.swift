@@ -9,40 +9,40 @@ import GridPlacement
 import GridReplication
 import GridRuntime
 
-/// Publishes the events of keys for which this node speaks, on its first loop.
+/// Publishes the keyspace notifications that this node is responsible for, on its first loop.
 ///
-/// Owners remove an expired key at different moments, and a new primary may never get it. So while slots move every node that
-/// holds a key tells of its expiry, also of those just before, and receivers drop the repetitions.
+/// Owners remove an expired key at different moments, and a new primary may never receive it. So during a rebalance every node
+/// that holds a key publishes its expiry, as well as the expiries from just before, and receivers drop the duplicates.
 final class KeyEventPublisher: Sendable {
     private typealias Message = (slot: KeySlot, message: ChannelMessage)
 
-    /// Expiries that are the primary's to tell, unless it goes first.
+    /// Expiry events that the primary should publish, kept in case it leaves or fails before it does.
     private struct Withheld {
         var groups: ArraySlice<(messages: [Message], byteCount: Int, endsAt: Instant)> = []
         var byteCount = 0
         var isReviewDue = false
     }
 
-    /// Longer than the sweeps of two owners are apart, and than a leaving node takes for its last steps.
+    /// Longer than the gap between two owners' expiry sweeps, and than the last steps of a leaving node.
     private static let withholdingTime = Duration.seconds(5)
     private static let reviewInterval = Duration.milliseconds(250)
     private static let maximumByteCount = 8 << 20
 
-    // The events keep their publisher.
+    // A weak reference, because `KeyEvents` retains its publisher.
     private let events: @Sendable () -> KeyEvents?
-    // Not the replica itself: one weak reference makes every count of its references slow.
+    // A weak reference to the driver, not to the replica: one weak reference would slow every retain and release of the replica.
     private let node: @Sendable () -> NodeDriver?
     private let topology: @Sendable () -> ClusterTopology?
     private let withheld = Locked(Withheld())
 
-    /// `directory` is given if clients take the nodes for a Redis Cluster.
+    /// `directory` is `nil` unless the node is in Redis Cluster mode.
     init(of events: KeyEvents, on node: NodeDriver, directory: ClusterDirectory?) {
         self.events = { [weak events] in events }
         self.node = { [weak node] in node }
         topology = { [weak directory] in directory?.topology }
     }
 
-    /// Has what waits published soon; from any thread.
+    /// Schedules the publication of pending events; callable from any thread.
     func wake() { _ = node()?.planes[0].loop.submit { self.publishDue() } }
 
     /// Holds messages back until the write that the calling loop is making has reached the outboxes.
@@ -60,7 +60,7 @@ final class KeyEventPublisher: Sendable {
         guard let node = node(), let events = events() else { return }
         let (replica, loop) = (node.replica, node.planes[0].loop)
         let ownership = replica.ownership
-        // What is being handed over is new to this node only.
+        // Only the primary of a synced slot publishes new keys, because a key that arrives by handoff is new to this node only.
         var messages = events.takeMessages { ownership.isPrimary(of: $0) && replica.isSynced($0) }
         if replica.isRebalancing(at: loop.now) {
             messages = takeWithheld(at: loop.now) + messages
@@ -73,7 +73,7 @@ final class KeyEventPublisher: Sendable {
         }
         let topology = topology()
         for (slot, message) in messages {
-            // Clients of Redis Cluster subscribe at every master, so only that of the key tells them.
+            // Redis Cluster clients subscribe at every master, so only the key's master delivers the event.
             let master = topology.map { $0.remoteMaster(of: slot)?.node ?? node.identity.node }
             node.planes[0].publish(message, to: master)
         }

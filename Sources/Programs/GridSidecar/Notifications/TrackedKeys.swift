@@ -10,28 +10,28 @@ import GridStore
 import GridVersioning
 import Synchronization
 
-/// Tells the clients of this node when keys change that they keep in their own memory; from any thread.
+/// Sends invalidations to this node's `CLIENT TRACKING` clients when the keys that they cache change; thread-safe.
 ///
-/// They are told once when a key changes or expires, and track it again when they read it again. An invalidation from another node
-/// may be lost, so keys that other nodes own are tracked only for a while.
+/// A client gets one invalidation when a key changes or expires, and tracks the key again when it rereads it. An invalidation
+/// from another node may be lost, so keys that other nodes own are tracked only for a while.
 ///
-/// Who tracks prefixes is told of every change of keys that this node owns, and tracks what any client asks of others through it.
+/// A `BCAST` client is notified of the matching keys that this node owns, and of other keys that any client accesses through this node.
 final class TrackedKeys: Sendable {
     private struct Clients {
         var trackers: [ObjectIdentifier: Tracker] = [:]
-        /// Those who have to forget everything at the next sweep.
+        /// The clients for which a key could not be tracked, and which get a full invalidation at the next sweep.
         var overtaxed: [ObjectIdentifier: Tracker] = [:]
         /// Whether a timer looks for expired keys.
         var isSwept = false
-        /// There is one while there are clients.
+        /// The subscription to the replica's changes, which exists while any client tracks.
         var subscription: ChangeWatch.Subscription?
     }
 
-    /// Clients forget longer keys at once, so that the number of keys bounds their memory.
+    /// Longer keys are invalidated at once, so that the number of keys bounds the table's memory.
     private static let maximumKeyByteCount = 1_024
-    /// For how long a client keeps a key that other nodes own.
+    /// How long a key that other nodes own is tracked before it is invalidated.
     private static let foreignLifetime = Duration.seconds(10)
-    /// How late a client hears that a key has expired.
+    /// The interval of the sweep for expired keys, and thus the longest delay of their invalidations.
     private static let period = Duration.milliseconds(250)
 
     private let replica: Replica
@@ -54,7 +54,7 @@ final class TrackedKeys: Sendable {
     /// Whether any client tracks; if so, requests and their answers have to be noted.
     var isInUse: Bool { hasClients.load(ordering: .relaxed) }
 
-    /// From now on tells a client of the keys that it inserts, and of all that begin with one of `prefixes`.
+    /// Registers a client for invalidations of the keys that it inserts, and of all keys that begin with one of `prefixes`.
     func admit(_ tracker: Tracker, prefixes: [[UInt8]]) {
         clients.withLock { clients in
             if clients.trackers.isEmpty { clients.subscription = watchChanges() }
@@ -65,7 +65,7 @@ final class TrackedKeys: Sendable {
         broadcast(prefixes, to: tracker)
     }
 
-    /// The client tracks no more; what it kept is forgotten at the next opportunity.
+    /// Unregisters a client; the next sweep removes its keys.
     func remove(_ tracker: Tracker) {
         tracker.end()
         broadcast([], to: tracker)
@@ -98,7 +98,7 @@ final class TrackedKeys: Sendable {
 
     // MARK: Keys
 
-    /// How many keys are tracked at most; when it is lowered, clients are told to forget what is too much.
+    /// The limit on tracked keys; lowering it invalidates the excess keys.
     var maximumKeyCount: Int {
         get { table.maximumKeyCount }
         set {
@@ -107,7 +107,7 @@ final class TrackedKeys: Sendable {
         }
     }
 
-    /// Has a client told when a key changes; returns `false` when the key cannot be tracked.
+    /// Tracks a key for a client; returns `false` if the key is too long or the table is full.
     func insert(
         _ name: [UInt8], of tracker: Tracker, isOfPrefix: Bool = false, until expiry: WallTime? = nil,
         at now: WallTime
@@ -117,19 +117,19 @@ final class TrackedKeys: Sendable {
         let endsAt = replica.owns(slot) ? nil : now + Self.foreignLifetime
         let isTracked = table.insert(
             .init(tracker: tracker, name: name, endsAt: endsAt, isOfPrefix: isOfPrefix), for: hash)
-        // Looked up afterwards: a change in between finds the registration, and the store calls here within its locks.
+        // Read the expiry after inserting, so that no change is missed, and outside the table's lock, which the store takes within its own.
         if let expiry = replica.store.metadata(forKey: name.span, in: slot)?.expiry ?? expiry {
             table.shorten(hash, until: expiry)
         }
         return isTracked
     }
 
-    /// If others own the key, has those who track a prefix of it told when it changes, or at `expiry`.
+    /// Tracks a key that other nodes own for the `BCAST` clients whose prefixes match it, until it changes or reaches `expiry`.
     func follow(_ name: [UInt8], until expiry: WallTime? = nil, at now: WallTime) {
         guard hasPrefixes.load(ordering: .relaxed), isForeign(name) else { return }
         for tracker in trackers(withPrefixOf: KeySpace.key(named: name))
         where !insert(name, of: tracker, isOfPrefix: true, at: now) {
-            // There is no room to remember it, and to be told now would be before the reply.
+            // The key cannot be tracked, and invalidating it now would precede the reply, so invalidate everything at the next sweep.
             clients.withLock { $0.overtaxed[ObjectIdentifier(tracker)] = tracker }
         }
         if let expiry { table.shorten(ChangeWatch.hash(of: name.span), until: expiry) }
@@ -144,7 +144,7 @@ final class TrackedKeys: Sendable {
         hasPrefixes.load(ordering: .relaxed) || table.contains(ChangeWatch.hash(of: name))
     }
 
-    /// Any client is about to read or write keys.
+    /// Records that a client, tracking or not, is about to send this request.
     func note(_ request: CacheRequest, at now: WallTime) {
         guard isInUse else { return }
         for name in request.keys { follow(name, at: now) }
@@ -153,7 +153,7 @@ final class TrackedKeys: Sendable {
         }
     }
 
-    /// The request has been answered.
+    /// Records the answer to a request: the expiry of a value that was read, and the versions that were written.
     func note(_ request: CacheRequest, _ answer: CacheAnswer) {
         guard isInUse else { return }
         if case .found(let entry) = answer, let expiry = entry.expiry {
@@ -212,7 +212,7 @@ final class TrackedKeys: Sendable {
         }
     }
 
-    /// Ends what has expired, and itself when nobody tracks anything any more.
+    /// Invalidates expired keys, and stops the timer when no client tracks any more.
     private func sweep(_ timer: LoopTimer) {
         let isSwept = clients.withLock { clients in
             clients.isSwept = !clients.trackers.isEmpty

@@ -2,21 +2,21 @@ import GridCollections
 import GridVersioning
 import Synchronization
 
-/// One client from `CLIENT TRACKING ON` to `OFF`, and the changes that it has yet to hear of; from any thread.
+/// One client from `CLIENT TRACKING ON` to `OFF`, and its pending invalidations; thread-safe.
 ///
-/// A change is here before its writer has a reply, so a command that follows the reply is answered after the invalidation.
+/// A change is queued here before its writer gets a reply, so a command that follows the reply is answered after the invalidation.
 final class Tracker: Sendable {
-    /// That a key has changed.
+    /// The invalidation of one key.
     struct Notice: Hashable, Sendable {
-        /// As the client names it.
+        /// The key as the client names it, without the database prefix.
         let key: [UInt8]
-        /// What a write has given the key; `nil` when it has expired, was evicted or is no longer tracked.
+        /// The version of the write; `nil` when the key has expired, was evicted or is no longer tracked.
         var version: Version?
     }
 
-    /// What has happened since the client was told last.
+    /// The invalidations that have not been sent to the client yet.
     struct Backlog: Hashable, Sendable {
-        /// Whether the client has to forget all keys, before those of the notices.
+        /// Whether a full invalidation precedes the notices.
         var isOfEverything = false
         var notices: [Notice] = []
         fileprivate var byteCount = 0
@@ -24,7 +24,7 @@ final class Tracker: Sendable {
         var isEmpty: Bool { !isOfEverything && notices.isEmpty }
     }
 
-    /// When more waits, the client is told to forget all keys instead.
+    /// A larger backlog is replaced by a full invalidation.
     private static let maximumByteCount = 1 << 20
 
     private let backlog = Locked(Backlog())

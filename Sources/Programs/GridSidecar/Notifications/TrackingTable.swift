@@ -2,28 +2,28 @@ import GridCollections
 import GridDeterminism
 import Synchronization
 
-/// Which trackers keep which keys, by the hashes of the keys' names; from any thread.
+/// Which clients track which keys, indexed by the hash of the key's name; thread-safe.
 final class TrackingTable: Sendable {
     struct Registration: Sendable {
         let tracker: Tracker
-        /// Under which the cluster keeps the key.
+        /// The name under which the cluster stores the key, which includes its database.
         let name: [UInt8]
-        /// When the client has to forget the key, even if nothing happens.
+        /// When the key is invalidated even if it has not changed.
         var endsAt: WallTime?
-        /// Whether the client tracks a prefix of the key, which other nodes own.
+        /// Whether the registration is for a `BCAST` client, which needs one only for a key that other nodes own.
         var isOfPrefix = false
     }
 
     private typealias Segment = [UInt64: [Registration]]
 
-    /// So many keys are tracked at most, whatever the limit is.
+    /// The hard limit on tracked keys, whatever `maximumKeyCount` is.
     static let capacity = 131_072
 
     private let segments = InlineArray<16, Locked<Segment>> { _ in Locked([:]) }
     private let count = Atomic(0)
     private let limit = Atomic(TrackingTable.capacity)
 
-    /// As a client has set it; 0 stands for the capacity.
+    /// The value of `tracking-table-max-keys`; 0 means ``capacity``.
     var maximumKeyCount: Int {
         get { limit.load(ordering: .relaxed) }
         set { limit.store(newValue, ordering: .relaxed) }
@@ -52,7 +52,7 @@ final class TrackingTable: Sendable {
         count.load(ordering: .relaxed) > 0 && withSegment(of: hash) { $0[hash] != nil }
     }
 
-    /// Lets the registrations of a key end by `expiry`.
+    /// Makes the registrations of a key end no later than `expiry`.
     func shorten(_ hash: UInt64, until expiry: WallTime) {
         withSegment(of: hash) { segment in
             segment[hash] = segment[hash]?.map { registration in
@@ -121,7 +121,7 @@ final class TrackingTable: Sendable {
     }
 }
 
-/// What `INFO` tells of client tracking.
+/// The figures that `INFO` reports about client tracking.
 struct TrackingStatistics: Hashable, Sendable {
     var clientCount = 0
     var keyCount = 0

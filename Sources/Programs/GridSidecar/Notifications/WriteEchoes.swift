@@ -1,9 +1,9 @@
 import GridVersioning
 
-/// Recognises the owners' invalidations for writes that went through this node, of which its clients are told already.
+/// Suppresses the owners' invalidations for writes that went through this node, because its clients have been notified of those already.
 ///
-/// Such an invalidation may overtake the write's answer, so it waits while a write of its key is under way. Keys are named by their hashes.
-/// Forgetting anything here costs no more than a second invalidation.
+/// Such an invalidation may overtake the write's answer, so it is held while a write of its key is in flight. Keys are identified
+/// by their hashes. Dropping any of this state causes at most a duplicate invalidation.
 struct WriteEchoes: Sendable {
     /// A key that has changed elsewhere.
     struct Change: Hashable, Sendable {
@@ -32,7 +32,7 @@ struct WriteEchoes: Sendable {
         keys[hash]?.isOld = false
     }
 
-    /// Returns the change that has waited and is of another write; `version` is `nil` when this one was not applied.
+    /// Ends a write, and returns a held invalidation that another write caused; `version` is `nil` if this write was not applied.
     mutating func endWrite(of hash: UInt64, as version: Version?) -> Change? {
         guard var key = keys[hash] else { return nil }
         defer { keys[hash] = key }
@@ -42,7 +42,7 @@ struct WriteEchoes: Sendable {
         return Change(hash: hash, version: held)
     }
 
-    /// Returns whether clients are to be told of the change now.
+    /// Returns whether to invalidate now; `false` if the change is an echo, or is held behind a write in flight.
     mutating func admits(_ change: Change) -> Bool {
         guard let key = keys[change.hash] else { return true }
         guard !key.isEcho(change.version) else { return false }
@@ -50,7 +50,7 @@ struct WriteEchoes: Sendable {
         return key.pendingCount == 0
     }
 
-    /// Returns all changes that wait, and forgets the keys that were not written since the call before.
+    /// Returns all held invalidations, and drops the keys that were not written since the previous call.
     mutating func age() -> [Change] {
         let waiting = keys.compactMap { hash, key in
             key.held.flatMap { key.isEcho($0) ? nil : Change(hash: hash, version: $0) }

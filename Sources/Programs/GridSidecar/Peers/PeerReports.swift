@@ -3,7 +3,7 @@ import GridCommands
 import GridIdentity
 import GridReplication
 
-/// What the other members have reported about their service of Redis clients; from any thread.
+/// The status and subscriber counts that the other members have reported; thread-safe.
 final class PeerReports: Sendable {
     private struct Record {
         var number: UInt64
@@ -37,7 +37,7 @@ final class PeerReports: Sendable {
 
     private let state = Locked(State())
 
-    /// Returns whether the status of the sender has changed.
+    /// Applies a report unless it is outdated; returns whether the status of the sender has changed.
     func receive(_ report: ClientReport) -> Bool {
         state.withLock { state in
             guard state.records[report.sender]?.number ?? 0 < report.number else { return false }
@@ -55,7 +55,7 @@ final class PeerReports: Sendable {
         }
     }
 
-    /// Forgets all other members.
+    /// Drops the reports of all members that are not in `members`.
     func keep(_ members: Set<NodeID>) {
         state.withLock { state in
             for member in state.records.keys where !members.contains(member) {
@@ -79,7 +79,7 @@ final class PeerReports: Sendable {
 
     func listenerCount(of channel: Topic) -> Int { state.withLock { $0.totals.channels[channel] ?? 0 } }
 
-    /// The channels and patterns of a kind that somebody subscribes to.
+    /// The channels or patterns of a kind that have a subscriber at another member.
     func names(_ kind: Topic.Kind) -> [[UInt8]] {
         state.withLock { state in
             kind == .pattern

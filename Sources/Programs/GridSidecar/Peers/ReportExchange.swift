@@ -9,7 +9,7 @@ import GridPlacement
 import GridReplication
 import GridRuntime
 
-/// Tells the other members this node's status and its numbers of subscribers, and takes theirs; from any thread.
+/// Sends this node's status and subscriber counts to the other members, and receives theirs; thread-safe.
 ///
 /// It works on the node's first loop.
 final class ReportExchange: @unchecked Sendable {
@@ -30,7 +30,7 @@ final class ReportExchange: @unchecked Sendable {
 
     private var plane: PlaneDriver { node.planes[0] }
 
-    /// `reports` gets what the others tell.
+    /// `reports` stores the reports that arrive from the other members.
     init(of node: NodeDriver, _ hub: ChannelHub, into reports: PeerReports) {
         (self.node, self.hub, self.reports) = (node, hub, reports)
     }
@@ -48,7 +48,7 @@ final class ReportExchange: @unchecked Sendable {
     /// Whether the node has joined, and has heard from the members that were there before it.
     var isInformed: Bool { hasHeardAll.withLock { $0 } }
 
-    /// It changes when the node renews its epoch.
+    /// This node's current ID, which changes when the node renews its epoch.
     var localID: NodeID {
         let ownership = node.replica.ownership
         return ownership.localIndex.map { ownership.table.members[Int($0)].id } ?? node.identity.node
@@ -73,7 +73,7 @@ final class ReportExchange: @unchecked Sendable {
         if !isTaken { completion() }
     }
 
-    /// The same for the news that this node is about to leave.
+    /// Announces that this node is draining; `completion` runs on any thread, when the other members know it.
     func announceDraining(_ completion: @escaping @Sendable () -> Void) {
         local.withLock { $0.isDraining = true }
         announce([]) { [self] in
@@ -116,7 +116,7 @@ final class ReportExchange: @unchecked Sendable {
     private func send() {
         for (member, report) in queue.takeDue(from: localID, status, hub) {
             plane.perform(.member(member, .clientReport(report))) { [self] result in
-                // A failure counts as silence.
+                // A failed request is treated like a timeout.
                 let answer = (try? result.get())?.answer
                 queue.end(with: member, answer == nil ? .silent : answer == .adopted ? .taken : .unwanted)
                 sendSoon()

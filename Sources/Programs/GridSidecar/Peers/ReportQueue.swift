@@ -2,10 +2,10 @@ import GridCommands
 import GridIdentity
 import GridReplication
 
-/// What each other member has yet to hear about this node's status and subscribers.
+/// The changes to this node's status and subscriber counts that have yet to be reported to each peer.
 ///
-/// One report at a time is under way to a member, so changes that come meanwhile share the next one. A member that has been silent is
-/// not waited for, and gets everything anew.
+/// At most one report is in flight to a peer, so changes that come meanwhile share the next one. A peer that has not answered is
+/// not waited for, and gets the full state again.
 struct ReportQueue {
     enum Outcome {
         case taken
@@ -20,27 +20,27 @@ struct ReportQueue {
         var asksForAll = true
         var isDue = true
         var latest = Outcome.taken
-        /// Whether it gets nothing until ``retry()``.
+        /// Whether reports to the peer are suspended until ``retry()``.
         var isResting = false
-        /// The ``version`` that the report under way completes, or that the member has if it does not complete one.
+        /// The ``version`` that the peer will have once it confirms the report in flight; `nil` if none is in flight.
         var sentVersion: UInt64?
         var confirmedVersion: UInt64 = 0
     }
 
     private static let maximumByteCount = 256 << 10
 
-    /// It rises with each change.
+    /// The version of this node's state, which rises with each change.
     private(set) var version: UInt64 = 1
 
     private var peers: [NodeID: Peer] = [:]
     private var number: UInt64 = 0
 
-    /// The latest version that all members have, of those that take reports.
+    /// The latest version that all peers which accept reports have confirmed.
     var confirmedVersion: UInt64 {
         peers.values.lazy.filter { $0.latest == .taken }.map(\.confirmedVersion).min() ?? version
     }
 
-    /// The members that take reports, or may; they send their own too.
+    /// The peers that accept reports, or are assumed to until they answer; they send their own reports too.
     var listeners: [NodeID] { peers.filter { $1.latest == .taken }.map(\.key) }
 
     var needsRetry: Bool { peers.values.contains(where: \.isResting) }
@@ -49,7 +49,7 @@ struct ReportQueue {
         peers = Dictionary(uniqueKeysWithValues: members.map { ($0, peers[$0] ?? Peer()) })
     }
 
-    /// The status has changed, or the number of subscribers of these topics.
+    /// Records a change of the status, or of the subscriber counts of these topics.
     mutating func noteChange(of topics: [Topic] = []) {
         version += 1
         for index in peers.indices where peers.values[index].latest != .unwanted {
@@ -58,7 +58,7 @@ struct ReportQueue {
         }
     }
 
-    /// A member has asked for everything.
+    /// Schedules a full report for a member that has asked for one.
     mutating func startOver(with member: NodeID) {
         guard var peer = peers[member] else { return }
         (peer.startsOver, peer.isDue, peer.latest, peer.isResting) = (true, true, .taken, false)
@@ -98,7 +98,7 @@ struct ReportQueue {
         guard let sentVersion = peer.sentVersion.take() else { return }
         switch outcome {
         case .taken: (peer.confirmedVersion, peer.asksForAll) = (sentVersion, false)
-        // It has asked meanwhile, so it has begun to serve clients.
+        // The peer has asked for a full report meanwhile, so it has begun to serve clients.
         case .unwanted where peer.startsOver: return
         case .unwanted: (peer.topics, peer.isDue) = ([], false)
         case .silent: (peer.topics, peer.startsOver, peer.isDue, peer.isResting) = ([], true, true, true)

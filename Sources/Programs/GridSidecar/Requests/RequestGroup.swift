@@ -4,14 +4,14 @@ import GridReplication
 import GridRuntime
 import GridStore
 
-/// The requests of one command that names many keys, carried out side by side.
+/// The requests of one command that names many keys, executed concurrently.
 ///
-/// A bounded number is under way at a time, so that one client with a million keys leaves room for others. A large group is begun in
-/// turns, between which its loop serves others.
+/// A bounded number is in flight at a time, so that one client with a million keys leaves room for others. A large group is
+/// started in batches ("turns"), between which its loop serves other clients.
 final class RequestGroup: @unchecked Sendable {
     // `@unchecked Sendable`: it is confined to the thread of the plane's loop, to which it submits its next turn.
 
-    /// For how many keys requests are begun in one turn, and are under way together.
+    /// The most keys whose requests are started in one turn, and the most that are in flight together.
     private static let maximumKeyCount = 4_096
     /// How many requests of one group are under way at most.
     private static let maximumPendingCount = 256
@@ -23,7 +23,7 @@ final class RequestGroup: @unchecked Sendable {
     private let node: NodeDriver
     private let wall: WallTime
     private let completion: ([CacheAnswer]) -> Void
-    /// In the order of the requests; what is not answered yet is missing.
+    /// The answers in the order of the requests, with `.missing` as a placeholder for those still pending.
     private var answers: [CacheAnswer]
     private var begunCount = 0
     private var answeredCount = 0
@@ -52,14 +52,14 @@ final class RequestGroup: @unchecked Sendable {
         _ completion: @escaping ([CacheAnswer]) -> Void
     ) {
         let group = RequestGroup(requests, part: part, on: plane, of: node, at: wall, completion)
-        // Preparing it has taken time, and the loop reads its clock once in an iteration.
+        // Start a large group in the next iteration: preparing it took time, and the loop's cached clock is stale until then.
         let isLarge = requests.reduce(0) { $0 + $1.keyCount } > maximumKeyCount
         if isLarge { group.submitTurn() } else { group.beginMore() }
     }
 
     private func submitTurn() {
         isBeginning = true
-        // The connections of a loop that stops are closed.
+        // A failed submission needs no handling, because a loop that stops closes its connections.
         plane.loop.submit { self.beginMore() }
     }
 
@@ -89,7 +89,7 @@ final class RequestGroup: @unchecked Sendable {
         plane.perform(requests[index], part: part) { [self] answer in
             pendingKeyCount -= requests[index].keyCount
             receive(answer, at: index)
-            // What is answered at once is looked at by the loop that began it.
+            // If the answer came synchronously, the running `beginMore()` continues by itself.
             if !isBeginning { beginMore() }
         }
     }

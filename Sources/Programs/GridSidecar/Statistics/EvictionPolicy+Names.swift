@@ -1,14 +1,14 @@
 import GridStore
 
-/// What clients are told of the policy.
+/// The names under which clients see the eviction policy.
 extension EvictionPolicy {
-    /// In `CONFIG GET`.
+    /// The name in `CONFIG GET`.
     var settingName: String { (self == .standard ? .allKeysLRU : self).rawValue }
 
-    /// In `INFO`, where Symfony's tag-aware cache demands `noeviction` or a name that begins with `volatile-`.
+    /// The name in `INFO`, where Symfony's tag-aware cache demands `noeviction` or a name that begins with `volatile-`.
     ///
-    /// It wants its tag sets to outlast the keys that they list, and by default they do. No such policy of Redis evicts
-    /// persistent keys, too, so the default has a name of its own.
+    /// Symfony needs its tag sets to outlast the keys that they list, and under the default policy they do. But that policy also
+    /// evicts persistent keys, unlike any `volatile-` policy of Redis, so it has a name of its own.
     var reportedName: String { self == .standard ? "volatile-and-persistent" : rawValue }
 
     /// The scope and the algorithm, whatever name has selected them.

@@ -16,7 +16,7 @@ final class HotKeyCensus: Sendable {
         var usedAt: Instant
     }
 
-    /// A longer pause between two questions ends a scan.
+    /// A longer pause between two `OBJECT FREQ` commands ends a scan, and the members are asked again.
     private static let longestPause = Duration.seconds(1)
     private static let maximumAge = Duration.seconds(600)
 
@@ -50,7 +50,7 @@ final class HotKeyCensus: Sendable {
         }
     }
 
-    /// About 12 for each doubling.
+    /// Maps a sample count to Redis's logarithmic scale of 0 to 255, adding about 12 for each doubling.
     private static func frequency(of count: UInt64) -> Int {
         let number = Double(count) + 1
         return min(255, Int((Double(number.exponent) + number.significand - 1) * 12))

@@ -10,7 +10,7 @@ final class LoopTraffic: Sendable {
     private let commands = Atomic<UInt64>(0)
     private let received = Atomic<UInt64>(0)
     private let sent = Atomic<UInt64>(0)
-    /// Keeps the counters of the next loop at a distance.
+    /// Padding that prevents false sharing with the counters of the next loop.
     private let padding = InlineArray<13, UInt64>(repeating: 0)
 
     func count(commands count: UInt64) { commands.increase(by: count) }

@@ -1,4 +1,4 @@
-/// A share of calls of which `INFO latencystats` tells how long they took.
+/// A latency percentile that `INFO latencystats` reports.
 struct Percentile: Hashable, Sendable, LosslessStringConvertible {
     static let standard = [500_000, 990_000, 999_000].map(Percentile.init(perMillion:))
 

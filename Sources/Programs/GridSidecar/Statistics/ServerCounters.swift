@@ -7,7 +7,7 @@ final class ServerCounters: Sendable {
     private let maximum: Atomic<Int>
     private let connected = Atomic<Int>(0)
     private let accepted = Atomic<UInt64>(0)
-    /// Clients that are being turned away.
+    /// How many rejected connections are lingering so that their clients can read the error.
     private let turnedAway = Atomic<Int>(0)
     private let rejected = Atomic<UInt64>(0)
     private let backlogOverflows = Atomic<UInt64>(0)
@@ -15,15 +15,15 @@ final class ServerCounters: Sendable {
 
     init(maximumClientCount: Int) { maximum = Atomic(maximumClientCount) }
 
-    /// How many clients may be connected; those who are stay when it is lowered.
+    /// The limit on connected clients; lowering it disconnects no client.
     var maximumClientCount: Int {
         get { maximum.load(ordering: .relaxed) }
         set { maximum.store(newValue, ordering: .relaxed) }
     }
 
-    /// Counts a client in, unless as many as permitted are connected.
+    /// Counts a new client, unless the limit is reached.
     ///
-    /// - Returns: the number of the client, which no other of this process has; `nil` when it is one too many.
+    /// - Returns: the client's ID, unique in this process; `nil` if the client is rejected.
     func admitClient() -> UInt64? {
         guard connected.wrappingAdd(1, ordering: .relaxed).newValue <= maximumClientCount else {
             connected.wrappingSubtract(1, ordering: .relaxed)
@@ -33,7 +33,7 @@ final class ServerCounters: Sendable {
         return accepted.wrappingAdd(1, ordering: .relaxed).newValue
     }
 
-    /// Counts in a client that is turned away with a reply, unless `maximum` are; returns whether it did.
+    /// Counts a rejected connection as lingering; returns `false` if `maximum` of them already are.
     func beginTurningAway(maximum: Int) -> Bool {
         guard turnedAway.wrappingAdd(1, ordering: .relaxed).newValue <= maximum else {
             turnedAway.wrappingSubtract(1, ordering: .relaxed)

@@ -2,9 +2,9 @@ private import GridCollections
 import GridDeterminism
 import GridMonitoring
 
-/// How much the port for clients does in a second, on average since it was asked before; from any thread.
+/// The command and byte rates of the client ports, averaged since an earlier query; thread-safe.
 ///
-/// Nothing is measured between the questions. One that comes within a second of another shares its beginning.
+/// Nothing is sampled between queries. A query within a second of the latest sample uses the same starting point as the one before.
 final class ServerPace: Sendable {
     private struct Reading {
         var statistics = ServerStatistics()
@@ -36,7 +36,7 @@ final class ServerPace: Sendable {
     }
 }
 
-/// What the port for clients does in a second.
+/// The commands and bytes per second at the client ports.
 struct ServerRates: Hashable, Sendable {
     var commandCount: UInt64 = 0
     var receivedByteCount: UInt64 = 0

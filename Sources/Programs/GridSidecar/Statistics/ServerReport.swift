@@ -39,7 +39,7 @@ struct ServerReport {
 
     private struct Section {
         let title: String
-        /// Whether it comes without being asked for.
+        /// Whether the section is included in a plain `INFO`.
         var isUsual = true
         let lines: [Line]
     }
@@ -183,7 +183,7 @@ struct ServerReport {
         [
             ("used_cpu_sys", Self.seconds(snapshot.process.systemTime)),
             ("used_cpu_user", Self.seconds(snapshot.process.userTime)),
-            // There are none, but exporters add them up with the others.
+            // There are no child processes, but exporters add these fields to the others.
             ("used_cpu_sys_children", Self.seconds(.zero)),
             ("used_cpu_user_children", Self.seconds(.zero)),
         ]

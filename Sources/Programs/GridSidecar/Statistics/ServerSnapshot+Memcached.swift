@@ -7,9 +7,9 @@ import GridRuntime
 import GridStore
 
 extension ServerSnapshot {
-    /// What `stats` tells, under the names of memcached.
+    /// The figures of memcached's `stats` command.
     ///
-    /// Connections and commands are those of both ports, and entries are counted that apps and Redis clients have stored.
+    /// The connection and command counts cover both protocols, and the items include those that apps and Redis clients have stored.
     var memcachedStatistics: [AdministrativeAnswer.Setting] {
         let figures: [(String, any CustomStringConvertible)] = [
             ("pid", process.processID),

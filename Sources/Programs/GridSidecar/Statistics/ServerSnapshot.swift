@@ -9,7 +9,7 @@ import GridRuntime
 import GridSnapshot
 import GridStore
 
-/// Everything that `INFO` tells, as of one moment.
+/// Everything that `INFO` reports, as of one moment.
 struct ServerSnapshot: Sendable {
     var advertisedRedisVersion: String
     /// Whether clients of Redis Cluster are told which node owns which keys.
@@ -22,7 +22,7 @@ struct ServerSnapshot: Sendable {
     var process: ProcessUsage
     var server: ServerStatistics
     var rates = ServerRates()
-    /// What clients of this node listen to.
+    /// How many channels have subscribers at this node.
     var channelCount = 0
     var shardChannelCount = 0
     var patternCount = 0
@@ -30,7 +30,7 @@ struct ServerSnapshot: Sendable {
     var scriptCount = 0
     var blockedClientCount = 0
     var store: StoreStatistics
-    /// By their numbers.
+    /// The usage of each database, indexed by its number.
     var keySpaces: [KeySpaceUsage] = []
     /// How many keys of each key space have an expiry.
     var expiringCounts = KeySpace.all.map { _ in 0 }

@@ -2,7 +2,7 @@ private import GridCollections
 import GridMonitoring
 import GridStore
 
-/// What was counted before `CONFIG RESETSTAT`, which clients are not told any more.
+/// The counts at the last `CONFIG RESETSTAT`, which are subtracted from what clients see.
 ///
 /// The counters themselves go on, because metrics never go backwards.
 final class StatisticsBaseline: Sendable {
@@ -27,6 +27,6 @@ final class StatisticsBaseline: Sendable {
 }
 
 extension UInt64 {
-    /// Takes away what was counted before; threads may see a counter a moment late, so that may be more.
+    /// Subtracts a baseline, clamping at zero because a thread may read a slightly stale counter.
     fileprivate mutating func drop(_ count: UInt64) { self -= Swift.min(self, count) }
 }
