@@ -54,7 +54,7 @@ package struct CommandReading {
     private let arguments: [Argument]
     /// The time of the command since 1970.
     private let now: Duration
-    /// In lower case.
+    /// The command's name, in lower case.
     package let name: String
 
     /// - Precondition: there is at least the name.
@@ -158,7 +158,7 @@ package struct CommandReading {
 
     // MARK: memcached
 
-    /// The same for the text and meta commands of memcached, whose last argument is the data.
+    /// The requests of a memcached text or meta command, whose last argument is the data block if it stores a value.
     package var memcachedRequests: [TraceRequest] {
         guard arguments.count > 1 else { return [] }
         let (key, last) = (arguments[1], arguments.count - 1)
@@ -193,7 +193,7 @@ package struct CommandReading {
         }
     }
 
-    /// Zero is no expiry, and more than 30 days are seconds since 1970.
+    /// Applies memcached's `exptime`: zero means no expiry, and a value above 30 days is a Unix time.
     private func expiring(_ request: TraceRequest, exptime: Argument) -> TraceRequest {
         guard let seconds = Int64(exptime.lowercasedText), seconds != 0 else { return request }
         return expiring(request, in: .seconds(seconds) - (seconds > 30 * 86_400 ? now : .zero))

@@ -5,7 +5,7 @@ package import GridDocument
 ///     var decoder = TraceDecoder(fileName: "traffic.csv")
 ///     try decoder.read(bytes, isLast: true) { request in … }
 package struct TraceDecoder {
-    /// The comments by which a recording says which share of the keys it has, and what it lacks.
+    /// The prefixes of the comments in which a recording states its share of the keys, and notes what it omits.
     package static let (sampleMark, noteMark) = ("# sample: ", "# note: ")
     /// The columns of a recording.
     package static let recordingHeader = "time_ms,operation,key,key_size,value_size,ttl_ms,slot,skipped_reads"
@@ -79,7 +79,7 @@ package struct TraceDecoder {
         }
     }
 
-    /// What was left out or taken for granted, a sentence each.
+    /// Notes for the user on what was skipped or assumed, one sentence each.
     package var notes: [String] {
         var notes = remarks
         if case .table(let reader, _) = layout {
@@ -196,7 +196,7 @@ package struct TraceDecoder {
         }
     }
 
-    /// In a table that begins with the key, a full row is no comment.
+    /// Whether a line that starts with `#` is a comment; if the key is the first column, a valid row is data instead.
     private func isComment(_ line: ArraySlice<UInt8>) -> Bool {
         guard case .table(let reader, _) = layout, reader.columns[.key]?.index == 0 else { return true }
         return line.dropFirst().first?.isBlank ?? true || (try? reader.read(line) { _ in }) == nil

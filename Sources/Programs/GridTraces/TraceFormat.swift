@@ -5,7 +5,7 @@
 package enum TraceFormat: String, Hashable, Sendable, CaseIterable {
     case monitor, twitter, csv, gridsim, keys
 
-    /// For people.
+    /// The format's name in messages.
     package var title: String {
         switch self {
         case .monitor: "Redis MONITOR output"

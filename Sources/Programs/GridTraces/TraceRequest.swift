@@ -15,11 +15,11 @@ package struct TraceRequest: Hashable, Sendable {
 
     package var operation: Operation
     package var key: ArraySlice<UInt8>
-    /// As the trace counts them; `nil` in one without times.
+    /// The request's time, from the trace's own origin; `nil` in a trace without times.
     package var nanoseconds: Int64?
     /// Equal for the requests of one client.
     package var client: UInt64 = 0
-    /// The length of the original key, if ``key`` stands for another.
+    /// The length of the original key, if ``key`` is a substitute such as a hash.
     package var keyByteCount: Int?
     /// The slot of the original key.
     package var slot: Int?

@@ -5,7 +5,7 @@ struct MonitorLine {
     private let client: UInt64
     private let command: CommandReading
 
-    /// Whether a line begins as such a one does.
+    /// Whether a line begins like a line of `MONITOR` output.
     static func resembles(_ line: ArraySlice<UInt8>) -> Bool {
         let words = line.drop { $0 == UInt8(ascii: "+") }.prefix(64).split(
             maxSplits: 1, whereSeparator: \.isBlank)

@@ -6,7 +6,7 @@ import GridDocument
 struct SimulatorLine {
     private let line: ArraySlice<UInt8>
     private var rest: ArraySlice<UInt8>
-    /// Where the word stands that was taken last.
+    /// The column of the word that was read last.
     private var column = 1
 
     static func resembles(_ line: ArraySlice<UInt8>) -> Bool {

@@ -1,10 +1,10 @@
-/// What the user says of the columns of a table, such as `key=lbn,time_ms=ts`: a heading that is known here, and that of the file.
+/// The user's mapping of columns, such as `key=lbn,time_ms=ts`: each pair is a standard heading and the file's heading for it.
 package struct ColumnNames: Sendable {
     fileprivate(set) var pairs: [(role: TableColumns.Role, unit: Int64?, heading: String)] = []
 
     package init() {}
 
-    /// `nil` unless each pair names a column that is known here, and another one.
+    /// Parses the mapping; `nil` if a pair is malformed, starts with an unknown heading, or repeats a role or a heading.
     package init?(_ text: String) {
         for pair in text.split(separator: ",") {
             let sides = pair.split(separator: "=", maxSplits: 1)
@@ -26,7 +26,7 @@ struct TableColumns {
     enum Role: CaseIterable {
         case key, time, operation, valueSize, timeToLive, keySize, client, slot, skippedReads, repetitions
 
-        /// Headings without case and punctuation, the surest first.
+        /// The headings that select this role, without case and punctuation, in order of preference.
         fileprivate var names: [Substring] {
             let names =
                 switch self {
@@ -46,7 +46,7 @@ struct TableColumns {
             return names.split(separator: " ")
         }
 
-        /// What a heading may end in: in nanoseconds or bytes.
+        /// The unit suffixes that a heading may end in, each with its size in nanoseconds or bytes.
         fileprivate var units: [(suffixes: String, size: Int64)] {
             switch self {
             case .time, .timeToLive:
@@ -65,7 +65,7 @@ struct TableColumns {
 
     struct Column {
         let index: Int
-        /// What the heading says, if anything.
+        /// The unit that the heading names, in nanoseconds or bytes; `nil` if it names none.
         var unit: Int64?
     }
 
@@ -115,7 +115,7 @@ struct TableColumns {
 
     subscript(role: Role) -> Column? { columns.first { $0.role == role }?.column }
 
-    /// The headings that mean nothing here.
+    /// The headings that match no role.
     var ignored: [ArraySlice<UInt8>] {
         headings.indices.filter { index in !columns.contains { $0.column.index == index } }.map {
             headings[$0]

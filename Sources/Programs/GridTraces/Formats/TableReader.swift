@@ -19,7 +19,7 @@ final class TableReader {
     private let isTwitter: Bool
     private var fields: [ArraySlice<UInt8>] = []
     private var knownOperations: [(name: ArraySlice<UInt8>, operation: TraceRequest.Operation)] = []
-    /// In nanoseconds; without one in the heading, it is what makes the first time a date of this century, or else a second.
+    /// The unit of times in nanoseconds: the heading's, or else the one that makes the first time a date of this century, or else seconds.
     private(set) var timeUnit: Int64?
     /// How many sizes and TTLs were words such as `n/a`, and how many rows were totals.
     private(set) var (placeholderCount, totalCount) = (0, 0)
@@ -38,7 +38,7 @@ final class TableReader {
                 fields.count > 1 || delimiter == UInt8(ascii: ",")
             else { return nil }
             let columns = TableColumns(headings: fields, given: given)
-            // A sentence may have the word "key" in it.
+            // Accept a space-separated header only if all its words are known, since a sentence may contain the word "key".
             return columns.isHeader && (delimiter != UInt8(ascii: " ") || columns.ignored.isEmpty)
                 ? (delimiter, columns) : nil
         }
@@ -108,7 +108,7 @@ final class TableReader {
 
     // MARK: Fields
 
-    /// `nil` for one that is absent or empty.
+    /// The row's field for a role; `nil` if it is absent or empty.
     private func field(_ role: TableColumns.Role) -> ArraySlice<UInt8>? {
         guard let index = columns[role]?.index, index < fields.count, !fields[index].isEmpty else {
             return nil
@@ -116,7 +116,7 @@ final class TableReader {
         return fields[index]
     }
 
-    /// The same for one that may say that there is nothing.
+    /// Like `field(_:)`, but also `nil` for a placeholder such as `-` or `n/a`.
     private func optionalField(_ role: TableColumns.Role) -> ArraySlice<UInt8>? {
         guard let field = field(role) else { return nil }
         let isNothing =
@@ -188,7 +188,7 @@ final class TableReader {
         guard var time else {
             throw problem(.timeToLive, expected: "seconds without a thousands separator, such as 3600")
         }
-        // Nobody means thirty years: that is a date.
+        // If the trace has Unix times, a TTL beyond the current time (over thirty years) is an absolute expiry time.
         if let now = now.map(Duration.nanoseconds), now > .seconds(1_000_000_000), time > now { time -= now }
         return time == .zero ? nil : min(max(time, .milliseconds(1)), CommandReading.longestTimeToLive)
     }

@@ -9,7 +9,7 @@ extension UInt8 {
 extension ArraySlice<UInt8> {
     var text: String { String(decoding: self, as: UTF8.self) }
 
-    /// Only letters of ASCII change.
+    /// The text with its ASCII letters in lower case.
     var lowercasedText: String {
         let text = text
         return contains { $0 &- 0x41 < 26 }
@@ -34,7 +34,7 @@ extension ArraySlice<UInt8> {
         return number
     }
 
-    /// The same in every process.
+    /// A hash of the bytes that is the same in every process.
     package var stableHash: UInt64 {
         var hash = StableHash()
         hash.combine(span)

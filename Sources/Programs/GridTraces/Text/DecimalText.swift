@@ -49,7 +49,7 @@ struct DecimalText {
         if fraction.count == 3, (1...999).contains(whole) { ambiguousSeparator = separator }
     }
 
-    /// Rounded down; `nil` if that does not fit.
+    /// The number multiplied by `unit`, rounded down; `nil` on overflow.
     func times(_ unit: Int64) -> Int64? {
         let (product, overflows) = whole.multipliedReportingOverflow(by: unit)
         guard !overflows, product < Int64.max - unit else { return nil }

@@ -29,7 +29,7 @@ struct LineSplitter {
     private var (lineStart, searched) = (0, 0)
     private var followsReturn = false
     private var isEnded = false
-    /// Of the line that was returned last, from 1.
+    /// The number of the line that was returned last, from 1.
     private(set) var lineNumber = 0
 
     /// Whether that line ended with the text, without a line end.
@@ -71,7 +71,7 @@ struct LineSplitter {
             ? .sixteenBits(isBigEndian: isBigEndian) : .bytes
     }
 
-    /// The next whole line without its end; `nil` when more has to come, or nothing will.
+    /// The next whole line without its terminator; `nil` when more input is needed or the text has ended.
     mutating func next() -> ArraySlice<UInt8>? {
         if followsReturn, lineStart < buffer.count {
             if buffer[lineStart] == 0x0A { (lineStart, searched) = (lineStart + 1, lineStart + 1) }

@@ -46,7 +46,7 @@ struct LocalDates {
         else { return nil }
         let date = Date(
             first: numbers[0], second: numbers[1], year: numbers[2] + (parts[2].count == 2 ? 2_000 : 0))
-        // Nobody writes the month first with dots.
+        // A date with dots always has the day first.
         if isDotted, known == nil { known = .dayFirst }
         guard let order = order(of: date), let dayCount = date.dayCount(in: order) else {
             throw LineProblem(
