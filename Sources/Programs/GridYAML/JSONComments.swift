@@ -1,6 +1,6 @@
 /// The comments that many editors write into JSON files: `//` to the end of the line, and `/* */`.
 ///
-/// YAML, which everything is read as, knows neither. Blanks take their place, so what stands behind them keeps its own.
+/// All files are parsed as YAML, which supports neither form. Comments are replaced by spaces, so that later text keeps its position.
 enum JSONComments {
     static func blanked(in bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         var bytes = bytes
@@ -32,7 +32,7 @@ enum JSONComments {
         bytes[start...].indices.first(where: bytes.endsLine) ?? bytes.endIndex
     }
 
-    /// Behind the closing quotation mark.
+    /// The index after the closing quotation mark of the string at `start`.
     private static func end(ofTextAt start: Int, in bytes: ArraySlice<UInt8>) -> Int {
         var index = start + 1
         while index < bytes.endIndex, bytes[index] != UInt8(ascii: "\"") {

@@ -35,7 +35,7 @@ struct ReferenceMask {
         bytes = (masked + rest)[...]
     }
 
-    /// What `text`, a scalar of the masked document, really says.
+    /// Restores the original characters in `text`, a scalar of the masked document.
     func unmasking(_ text: String) -> String {
         guard isActive else { return text }
         let scalars = text.unicodeScalars.map { scalar in

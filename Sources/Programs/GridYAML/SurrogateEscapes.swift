@@ -14,7 +14,7 @@
 struct SurrogateEscapes {
     /// The text without surrogate escapes that belong to a pair.
     let bytes: ArraySlice<UInt8>
-    /// Where the text itself has one of the private use characters, from its start; `nil` when all is well.
+    /// The offset of a private use character in the original text that collides with the masks; `nil` if there is no collision.
     let ambiguityOffset: Int?
     /// Whether any pair was overwritten.
     private let hasPairs: Bool
@@ -44,7 +44,7 @@ struct SurrogateEscapes {
         return SurrogateEscapes(bytes: bytes[...], ambiguityOffset: ambiguityOffset, hasPairs: hasPairs)
     }
 
-    /// What `text`, a scalar of the masked document, really says.
+    /// Restores the original characters in `text`, a scalar of the masked document.
     func unmasking(_ text: String, _ style: YAMLEvent.ScalarStyle) -> String {
         guard hasPairs else { return text }
         return style == .doubleQuoted ? Self.joiningPairs(text) : Self.restoringLetters(text)

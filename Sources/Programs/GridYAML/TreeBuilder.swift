@@ -2,7 +2,7 @@ import GridDocument
 
 /// Builds the tree of one document out of events.
 ///
-/// What only concerns one field is recorded and left out; the walk goes on. What makes the rest meaningless ends it.
+/// A problem with a single field is recorded and parsing continues. A problem that makes the rest unreadable abandons the document.
 struct TreeBuilder: ~Copyable {
     /// The document cannot be read any further; the reason is recorded.
     private struct Abandonment: Error {}
@@ -126,7 +126,7 @@ struct TreeBuilder: ~Copyable {
         return fields
     }
 
-    /// The key that starts with `event`; `nil` when it is none that a setting could have.
+    /// The key that starts with `event`; `nil`, with a recorded problem, if it is not a scalar.
     private mutating func key(from event: YAMLEvent) throws(Abandonment) -> String? {
         if case .scalar(let masked, let style) = event.kind {
             refuseProperties(of: event)

@@ -3,7 +3,7 @@ import GridDocument
 extension YAMLFailure {
     static let outOfMemoryMessage = "there is not enough memory to read the file"
 
-    /// The sentence for the user, about what `bytes`, the text that was parsed, have at the position.
+    /// The error message for the user; `bytes` is the text that was parsed.
     func message(in bytes: ArraySlice<UInt8>) -> String {
         switch self {
         case .invalidUTF8:
@@ -43,7 +43,7 @@ extension YAMLFailure {
     }
 }
 
-/// A complaint of the parser, in its own words.
+/// An error message from libyaml.
 struct YAMLComplaint: Hashable {
     let text: String
 
@@ -52,7 +52,7 @@ struct YAMLComplaint: Hashable {
         ["found unexpected end of stream", "could not find expected ':'"].contains(text)
     }
 
-    /// What to tell the user; complaints that are clear or rare keep their words.
+    /// Rewords the error for the user; messages that are clear or rare keep libyaml's wording.
     func sentence(about rest: String, in context: YAMLFailure.Context?) -> String {
         switch text {
         case "found character that cannot start any token" where rest == "```":

@@ -35,7 +35,7 @@ struct YAMLParser: ~Copyable {
         unsafe input.deallocate()
     }
 
-    /// The next event; after `streamEnd` or a failure there is none to ask for.
+    /// The next event; do not call it again after `streamEnd` or a failure.
     mutating func next() throws(YAMLFailure) -> YAMLEvent {
         var event = unsafe yaml_event_t()
         guard unsafe yaml_parser_parse(parser, &event) != 0 else { throw failure }
