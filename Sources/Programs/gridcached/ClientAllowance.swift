@@ -6,7 +6,7 @@ import GridRuntime
 
 /// How many clients the descriptors of the process suffice for.
 ///
-/// Every client takes one. Without this check a node would promise clients that it cannot accept.
+/// Every client uses one descriptor. Without this check, the node would report a `maxclients` that it cannot accept.
 struct ClientAllowance: Hashable {
     let requestedClientCount: Int
     let reserve: DescriptorReserve
@@ -31,7 +31,7 @@ struct ClientAllowance: Hashable {
         return free > 0 ? min(requestedClientCount, free - min(reserve.peerCount, free / 2)) : nil
     }
 
-    /// What is to be logged about it.
+    /// The log events for a raised descriptor limit and a reduced client limit.
     var events: [LogEvent] {
         var events: [LogEvent] = []
         if limit > limitAtStart {

@@ -4,7 +4,7 @@ import GridNode
 import GridReplication
 import GridStore
 
-/// The settings that may differ between members, but should not: clients would get other answers from different nodes.
+/// The settings that are allowed to differ between members but should not, because clients would get different answers from them.
 struct ComparedSettings: Sendable {
     private static let paths = [
         "ttl", "write_concern", "read_level", "read_from_primary", "read_timeout", "write_timeout",
@@ -23,7 +23,7 @@ struct ComparedSettings: Sendable {
         self.node = node
     }
 
-    /// With the eviction policy, which can change while the node runs.
+    /// The startup values, plus the current eviction policy, which can change while the node runs.
     var current: [MemberHealth.Setting] {
         fixed + [
             MemberHealth.Setting(

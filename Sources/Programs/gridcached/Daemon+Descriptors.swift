@@ -21,7 +21,7 @@ extension Daemon {
         }
     }
 
-    /// Permits so many clients from now on, as far as the limit of open files does; those who are connected stay.
+    /// Sets the client limit, capped by the open-file limit; connected clients are not disconnected.
     func adoptClientCount(_ count: Int) {
         let allowance = ClientAllowance.claim(clientCount: server == nil ? 0 : count, beside: reserve)
         for event in allowance.events { log.write(event) }

@@ -11,12 +11,12 @@ import GridStore
 import GridTLS
 
 extension Daemon {
-    /// Reads the settings and the files that they name again, and takes over what can change while the node runs.
+    /// Rereads the settings and the files that they name, and applies those that can change while the node runs.
     ///
-    /// Either everything is right, or nothing changes.
+    /// If any setting or file is invalid, nothing changes.
     func reload() {
         supervisor.tell(.reloading(since: SystemClock().monotonic))
-        // A node that does not serve yet says so when it does.
+        // If the node is not ready yet, `reportToSupervisor()` sends `READY=1` once it is.
         defer {
             let overview = node.overview
             if overview.isReady, overview.awaitedMemberCount == 0 { supervisor.tell(.ready) }
@@ -45,7 +45,7 @@ extension Daemon {
         }
         log.level = latest.log.level
         adoptClientCount(latest.resp.maximumClientCount)
-        // Before the limits, which evict by it.
+        // Set the policy before the memory limits, because lowering a limit evicts by it.
         node.replica.store.setEvictionPolicy(latest.member.evictionPolicy)
         adoptKeySpaceLimits(of: latest)
         let memoryLimit = latest.storage.memoryLimitInBytes
@@ -71,11 +71,11 @@ extension Daemon {
         }
     }
 
-    /// Has the node prove its membership, and itself to clients, with what its files hold now.
+    /// Reloads the credentials that the node presents to its peers and to TLS clients.
     ///
-    /// Files that are named anew wait for a restart, like the settings that name them.
+    /// If a setting names a different file, the change waits for a restart.
     ///
-    /// - Throws: what is wrong with a file; then nothing has changed.
+    /// - Throws: the problem with a file, in which case nothing has changed.
     private func adoptCredentials(
         _ contents: FileContents, _ waiting: [String]
     ) throws(ConfigurationProblems) {
@@ -101,7 +101,7 @@ extension Daemon {
 }
 
 extension SidecarConfiguration {
-    /// The settings that are taken over while the node runs.
+    /// The settings that a reload applies without a restart.
     private static let liveSettings: Set = [
         "log.level", "resp.max_clients", "resp.database_limits", "storage.max_memory_mb", "http.token_file",
         "http.host_names", "storage.eviction_policy",
@@ -112,14 +112,14 @@ extension SidecarConfiguration {
     func changesThatWait(since former: SidecarConfiguration) -> [String] {
         var live = Self.liveSettings
         if leavesHTTPGuarded(since: former) { live.subtract(["http.token_file", "http.host_names"]) }
-        // The collector of before is not to see the secrets of the next one.
+        // The endpoint changes only at a restart, and the old collector must not be sent the new one's secrets.
         if otlp.endpoint != former.otlp.endpoint { live.remove("otlp.headers_file") }
         return changes(since: former).filter { !live.contains($0) }
     }
 
-    /// Whether the HTTP port stays guarded as it is until a restart of the node, which was started with `former`.
+    /// Whether the HTTP port keeps its access policy until a restart of the node, which was started with `former`.
     ///
-    /// Without a token it matters where the port is open, and that does not change before.
+    /// Having no token was validated against the new addresses and `insecure` setting, but those take effect only at a restart.
     func leavesHTTPGuarded(since former: SidecarConfiguration) -> Bool {
         http.tokenFile.isEmpty
             && (http.bindAddress != former.http.bindAddress || http.http3Address != former.http.http3Address

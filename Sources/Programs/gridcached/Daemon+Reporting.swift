@@ -3,16 +3,16 @@ import GridRuntime
 import GridSnapshot
 
 extension Daemon {
-    /// How often the sentence about the node is looked at when nobody waits for signs of life.
+    /// How often the status line is refreshed when the supervisor has no watchdog.
     private static let statusInterval = Duration.seconds(10)
-    /// How often the supervisor hears of a restore.
+    /// How often the progress of a restore is reported to the supervisor.
     private static let restoreInterval = Duration.seconds(1)
     /// How long the supervisor is asked to wait each time: systemd's default for a whole start.
     private static let restoreExtension = Duration.seconds(90)
 
-    /// Tells the supervisor when the node serves, and from then on how it is doing, until the task is cancelled.
+    /// Notifies the supervisor when the node is ready, then sends status lines and watchdog pings until the task is cancelled.
     ///
-    /// Signs of life depend on no other member: a node that is cut off is not restarted.
+    /// Watchdog pings depend on no other member, so a partitioned node is not restarted.
     func reportToSupervisor() async {
         guard supervisor.isThere, await waitUntilReady() else { return }
         supervisor.tell(.ready)
@@ -35,7 +35,7 @@ extension Daemon {
         }
     }
 
-    /// Keeps the supervisor from ending a start for as long as the cluster restores, until the task is cancelled.
+    /// Extends the supervisor's start timeout while the cluster restores a snapshot, until the task is cancelled.
     ///
     /// A node that is stuck, or only waits for `min_initial_members`, gets no more time.
     private func reportRestore() async {

@@ -12,11 +12,11 @@ import GridSidecar
 import GridSnapshot
 import GridYAML
 
-/// A node with a port for Redis clients and one for operators, from start to end.
+/// Runs a node with its Redis and HTTP ports, from startup to shutdown.
 struct Daemon {
-    /// How long the rest of the end may take: closing connections and threads.
+    /// The time allowed for the last step of a shutdown, which closes connections and stops threads.
     private static let closingTimeout = Duration.seconds(5)
-    /// How long calls to a bucket may last that are under way when `snapshot.shutdown_timeout` is over.
+    /// The extra time allowed for S3 requests that are still in flight when `snapshot.shutdown_timeout` expires.
     private static let storeTimeout = Duration.seconds(30)
 
     let node: NodeDriver
@@ -33,7 +33,7 @@ struct Daemon {
     let server: RESPServer?
     /// Sends the metrics to a collector, if there is one.
     let exporter: MetricExporter?
-    /// What was found out about descriptors, to be logged when the ports are claimed.
+    /// The events about the descriptor limit, which are logged once the ports are bound.
     private let allowanceEvents: [LogEvent]
     private let orders: AsyncStream<Order>
     private let ordered: AsyncStream<Order>.Continuation
@@ -86,9 +86,9 @@ struct Daemon {
         }
     }
 
-    /// Claims the ports, and starts the node.
+    /// Binds the ports, and starts the node.
     ///
-    /// - Throws: an error that describes itself, when a file cannot be used or a port cannot be claimed.
+    /// - Throws: an error that describes itself, when a file cannot be used or a port cannot be bound.
     private init(
         _ configuration: SidecarConfiguration, _ loader: ConfigurationLoader, _ supervisor: ServiceSupervisor,
         _ log: EventLog
@@ -183,7 +183,7 @@ struct Daemon {
                 .with("threads", node.loops.count)
                 .with("transport", configuration.network.transport.rawValue)
                 .with("authentication", configuration.network.authentication))
-        // Whoever finds a port served may send a signal at once, which would end a process that does not watch yet.
+        // Watch for signals before serving clients: a script may send one as soon as a port answers, which would kill the process.
         await withCheckedContinuation { (watching: CheckedContinuation<Void, Never>) in
             let isTaken = node.loops[0].submit {
                 Order.watchSignals(on: node.loops[0], log, ordered)
@@ -274,7 +274,7 @@ struct Daemon {
         }
     }
 
-    /// Does what it is told until that is to end.
+    /// Handles reload and shutdown orders until the program ends, and returns its exit status.
     private func followForwardedRequests() async -> ExitStatus {
         for await order in orders {
             switch order {
@@ -285,7 +285,7 @@ struct Daemon {
         return .failure
     }
 
-    /// Whether the other members hold all that this node holds; the log tells.
+    /// Whether a restart can skip the handoff because the other members hold all of this node's entries; logs the decision.
     private func maySkipHandoff() async -> Bool {
         let obstacles = await cache.obstaclesToStopping
         let event = LogEvent(.info, "node.restarting").with("skips_handoff", obstacles.isEmpty)
@@ -295,7 +295,7 @@ struct Daemon {
 
     private func end(_ ending: Ending) async -> ExitStatus {
         let (leaveTimeout, leaveLimit) = configuration.node.leaveTimes
-        // Nobody is waited for who cannot learn that the node drains, or has no other node to turn to.
+        // Skip the drain delay if no load balancer or client can learn of the drain, or if there is no other node to turn to.
         let isTold = admin != nil || server?.redirectsClients == true
         let drainDelay =
             isTold && node.overview.liveMemberCount > 1 ? configuration.http.drainDelay : .zero
@@ -336,7 +336,7 @@ struct Daemon {
 }
 
 extension LogEvent {
-    /// The line with who told the node to end.
+    /// The event with the source of the shutdown request: a signal or HTTP.
     fileprivate func with(_ ending: Ending) -> LogEvent {
         guard case .signal(let signal) = ending else { return with("by", "http") }
         return with("signal", signal)

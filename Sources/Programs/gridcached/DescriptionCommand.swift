@@ -7,7 +7,7 @@ enum DescriptionCommand: Equatable {
     case manual
     /// `completion SHELL`.
     case completion(Shell)
-    /// One of them with wrong arguments.
+    /// `manual` or `completion` with wrong arguments.
     case misuse(usage: String)
 
     /// Recognises the command; `nil` when the arguments are another one, or ask for help.

@@ -1,4 +1,4 @@
-/// The descriptors that a node keeps from its clients, so that peers and probes can still connect.
+/// The descriptors that a node withholds from clients, so that peers and probes can still connect.
 struct DescriptorReserve: Hashable {
     /// Standard streams, ports, files, name lookups, the loops that serve no data, and 64 HTTP connections.
     private static let fixedCount = 128

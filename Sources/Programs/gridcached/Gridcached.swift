@@ -8,10 +8,10 @@ import GridYAML
     private import Darwin
 #endif
 
-/// The program: reads its configuration, then runs a node with a port for Redis clients until it is told to stop.
+/// The program: reads its configuration, then runs a node with a port for Redis clients until it is asked to stop.
 @main struct Gridcached {
     static func main() async {
-        // Whoever reads the log may go away; that must not end the node.
+        // The process that reads the log may exit, and the resulting SIGPIPE must not kill the node.
         _ = signal(SIGPIPE, SIG_IGN)
         limitHeapRetention()
         exit(await run().rawValue)
@@ -47,7 +47,7 @@ import GridYAML
         }
     }
 
-    /// Says that a node would start, and what is probably not meant.
+    /// Validates the files that the settings name, and prints the warnings and the verdict.
     private static func check(_ configuration: SidecarConfiguration) throws(ConfigurationProblems) {
         for warning in configuration.warnings(with: try configuration.readFiles()) {
             StandardStream.output.write("warning: \(warning)\n")
@@ -56,14 +56,14 @@ import GridYAML
     }
 }
 
-/// What the program tells whoever started it.
+/// The exit status of `gridcached`.
 enum ExitStatus: Int32 {
-    /// It was told to stop, and did so in good order; or it only had to print something.
+    /// The node shut down gracefully on request, or the program only had to print something.
     case success = 0
-    /// The system refused something.
+    /// A system call failed, such as binding a port, or a second signal forced the exit.
     case failure = 1
     /// The settings are wrong; nothing was started.
     case wrongConfiguration = 2
-    /// Another process runs under this node's name; starting again would only put that one out.
+    /// Another process runs under this node's name; restarting this one would only displace that process.
     case replaced = 3
 }

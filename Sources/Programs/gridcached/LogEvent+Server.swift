@@ -22,7 +22,7 @@ extension LogEvent {
         }
     }
 
-    /// What an event at the port for Redis clients has in common with others.
+    /// The category under which repetitions of a client port's event are rate-limited in the log.
     static func repeatedKind(of reported: ServerEvent) -> String {
         switch reported {
         case .crossProtocolRequest: "http"

@@ -9,7 +9,7 @@ final class LogWriter: Sendable {
     private struct State {
         var lines: [String] = []
         var byteCount = 0
-        /// The lines dropped behind `lines`.
+        /// How many lines were dropped after those in `lines`.
         var gapLineCount = 0
         var droppedLineCount: UInt64 = 0
 
@@ -64,7 +64,7 @@ final class LogWriter: Sendable {
         guard isTaken else { return }
         await withTaskGroup(of: Void.self) { group in
             group.addTask { for await _ in ends {} }
-            // Cancellation means that the lines are written.
+            // The sleep is cancelled once the lines are written, so its error is ignored.
             group.addTask { try? await Task.sleep(for: timeout) }
             await group.next()
             group.cancelAll()

@@ -11,7 +11,7 @@ import GridRuntime
     private import Darwin
 #endif
 
-/// What has the program do something else than serve.
+/// A request to the daemon to reload its settings or to shut down.
 enum Order: Sendable {
     /// Read the settings and the files that they name again.
     case reload
@@ -21,10 +21,10 @@ enum Order: Sendable {
 /// Why the program ends.
 enum Ending: Sendable {
     case signal(ControlSignal)
-    /// Somebody asked for it by HTTP.
+    /// An operator requested it over HTTP.
     case `operator`(isRestart: Bool)
     case replaced(by: Member)
-    /// A port cannot be served; `event` is how the log calls that.
+    /// A port cannot be served; `event` is the name of the log event.
     case failed(event: String, SocketError)
 
     /// Whether a process of the same name is to follow at once.
@@ -38,7 +38,7 @@ enum Ending: Sendable {
 }
 
 extension Order {
-    /// Has the first signal end the program in good order, and the second one at once; SIGHUP has it read its settings again.
+    /// Installs the signal handlers: the first stop signal shuts down gracefully, a second one exits at once, and SIGHUP reloads.
     ///
     /// Call it on the thread of `loop`.
     static func watchSignals(

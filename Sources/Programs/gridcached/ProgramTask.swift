@@ -13,7 +13,7 @@ enum ProgramTask: Hashable, Sendable {
             arguments.removeFirst()
             self = .check
         } else if arguments.first == "config" {
-            // There is nothing else to do with it.
+            // `show` is the only subcommand of `config`, so it may be omitted.
             arguments.removeFirst(arguments.starts(with: ["config", "show"]) ? 2 : 1)
             let count = arguments.count
             arguments.removeAll { $0 == "--origin" }

@@ -37,12 +37,12 @@ struct RoundTripWatch {
 
     private let configuration: SidecarConfiguration
     private var samples: [Duration] = []
-    /// The round trip of the standing warning about each setting.
+    /// For each setting with an active warning, the round trip at which it was logged.
     private var warnings: [String: Duration] = [:]
 
     init(_ configuration: SidecarConfiguration) { self.configuration = configuration }
 
-    /// Takes the next sample, which is zero while nothing is measured; returns what has changed by it.
+    /// Takes the next sample, which is zero while nothing is measured; returns the new warnings and recoveries to log.
     mutating func observe(_ roundTrip: Duration) -> [LogEvent] {
         guard roundTrip > .zero else { return [] }
         samples = samples.suffix(Self.sampleCount - 1) + [roundTrip]
@@ -66,7 +66,7 @@ struct RoundTripWatch {
         }
     }
 
-    /// Names a value with a quarter to spare, in steps of 100 ms, and the profile if that would do as well.
+    /// Suggests a value with a 25% margin, rounded up to 100 ms, and also the `wan` profile if that would suffice.
     private func remedy(for need: Need, at roundTrip: Duration) -> String {
         let needed = roundTrip * need.roundTripCount
         let ample = Duration.milliseconds(((needed * 5 / 4).roundedMilliseconds + 99) / 100 * 100)

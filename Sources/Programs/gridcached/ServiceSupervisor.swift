@@ -1,32 +1,32 @@
 import GridDeterminism
 import GridRuntime
 
-/// Whoever started this program and wants to hear how it is doing: systemd, for services of the type `notify`.
+/// The service manager that started this program and receives its status: systemd, for services of the type `notify`.
 ///
 /// Without one, nothing is sent. Source: sd_notify(3), sd_watchdog_enabled(3).
 struct ServiceSupervisor: Sendable {
     enum State: Sendable {
-        /// The node is still starting, and needs up to so long from now; a limit that ends later stays.
+        /// The node is still starting, and needs up to this much more time; it never shortens the current timeout.
         case starting(within: Duration)
         /// The node serves, or goes on after it has read its configuration again.
         case ready
         case reloading(since: Instant)
-        /// The node ends, which takes at most so long.
+        /// The node is shutting down, which takes at most this long.
         case stopping(within: Duration)
-        /// Every thread does what it is asked to.
+        /// The watchdog ping: every thread of the node is responsive.
         case alive
-        /// A sentence for whoever looks at the service.
+        /// The status line that `systemctl status` shows.
         case status(String)
     }
 
     private let socketPath: String?
-    /// How long the supervisor waits for ``State/alive`` before it takes the program for stuck; `nil` for ever.
+    /// The watchdog timeout: how long the supervisor waits for ``State/alive``; `nil` without a watchdog.
     let patience: Duration?
 
     init(_ environment: [(String, String)], processID: Int32) {
         func value(_ name: String) -> String? { environment.first { $0.0 == name }?.1 }
         socketPath = value("NOTIFY_SOCKET")
-        // The variables are inherited, so they name the process that is meant.
+        // Child processes inherit the variables, so `WATCHDOG_PID` says which process the watchdog applies to.
         let isMeant = value("WATCHDOG_PID").map { $0 == "\(processID)" } ?? true
         patience = value("WATCHDOG_USEC").flatMap { Int64($0) }
             .flatMap { isMeant && $0 > 0 ? .microseconds($0) : nil }

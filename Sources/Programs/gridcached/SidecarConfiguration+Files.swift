@@ -6,28 +6,28 @@ import GridConfiguration
 import GridSidecar
 import GridTLS
 
-// What the files are like that settings name. The loader looks at none but the configuration file.
+// Reads and validates the files that settings name. The loader reads only the configuration file.
 
-/// What the files hold that the program reads itself.
+/// The parsed contents of the files that `gridcached` reads itself, rather than leaving them to the node.
 struct FileContents: Sendable {
-    /// Who may ask what at the HTTP port.
+    /// The access policy of the HTTP port.
     var accessPolicy: AccessPolicy
-    /// What clients of HTTP/3 are shown; `nil` when there are none.
+    /// The certificate and key presented to HTTP/3 clients; `nil` when HTTP/3 is off.
     var http3Credentials: HTTP3Credentials?
     /// The same files as OpenSSL reads them, for their expiry.
     var http3Certificate: TLSCredentials?
-    /// Who may ask what at the port for Redis clients; `nil` when everybody may do everything.
+    /// The ACL users of the Redis port; `nil` when clients need not authenticate.
     var users: UserDirectory?
-    /// What clients of that port are shown; `nil` when they do not speak TLS.
+    /// The certificate and key presented to Redis clients; `nil` without TLS.
     var clientCredentials: TLSCredentials?
-    /// Lines of the header for the collector of metrics.
+    /// The request headers for the OpenTelemetry collector.
     var collectorFields: [String]
 }
 
 extension SidecarConfiguration {
     /// Reads the files that settings name, and checks those that the node reads.
     ///
-    /// - Throws: what is wrong, where the file is named.
+    /// - Throws: the problems, each located at the setting that names the file.
     func readFiles() throws(ConfigurationProblems) -> FileContents {
         try requireHiddenSecrets()
         let contents = FileContents(
@@ -44,7 +44,7 @@ extension SidecarConfiguration {
         return contents
     }
 
-    /// What is probably not meant, in the settings and in the files that they name.
+    /// The warnings about probable mistakes in the settings and in the files that they name.
     func warnings(with files: FileContents) -> [ConfigurationProblem] {
         let path = "resp.users_file"
         return warnings
@@ -56,7 +56,7 @@ extension SidecarConfiguration {
             }
     }
 
-    /// Who may ask what at the HTTP port.
+    /// The access policy of the HTTP port, with the token from `http.token_file`.
     private func accessPolicy() throws(ConfigurationProblems) -> AccessPolicy {
         guard !http.tokenFile.isEmpty else { return AccessPolicy(hostNames: http.hostNames) }
         let line = try lines(of: "http.token_file")[0]
@@ -70,7 +70,7 @@ extension SidecarConfiguration {
     private func http3Credentials() throws(ConfigurationProblems) -> HTTP3Credentials? {
         guard http.http3Address != nil else { return nil }
         let path = "http.h3.certificate_file"
-        // Whoever reads them together cannot tell which of the files is missing.
+        // Read each file first, because `HTTP3Credentials` does not report which of the two is missing.
         for path in [path, "http.h3.key_file"] { _ = try contents(of: path) }
         do {
             return try HTTP3Credentials(certificateFile: http.certificateFile, keyFile: http.keyFile)
@@ -133,7 +133,7 @@ extension SidecarConfiguration {
             .map { $0.last == UInt8(ascii: "\r") ? $0.dropLast() : $0 }
     }
 
-    /// What the file holds that a setting names.
+    /// The contents of the file that a setting names.
     private func contents(of path: String) throws(ConfigurationProblems) -> [UInt8] {
         do throws(FileProblem) {
             return try readWholeFile(Setting.text(of: path, in: self))
@@ -147,7 +147,7 @@ extension SidecarConfiguration {
         return ConfigurationProblems(problems: [ConfigurationProblem(origin(of: path), path: path, sentence)])
     }
 
-    /// A sentence about what the node proves its membership with, at the setting of the file that it names.
+    /// Turns an error message about the peer credentials into a problem located at the setting whose file it mentions.
     private func problem(_ sentence: String) -> ConfigurationProblem {
         let paths = [
             "network.secret_file", "network.tls.certificate_file", "network.tls.key_file",

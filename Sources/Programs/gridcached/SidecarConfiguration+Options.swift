@@ -8,24 +8,24 @@ import GridNode
 import GridReplication
 import GridSidecar
 
-// How the operator's settings become what the parts of the program take.
+// Converts the operator's settings into the options of the program's components.
 
 extension SidecarConfiguration {
-    /// What the member takes.
+    /// The options of the cache member.
     var memberOptions: GridCache.Options {
         var options = GridCache.Options(self)
         options.snapshots.bucketClient = .s3
         return options
     }
 
-    /// What clients of the HTTP port may cost.
+    /// The limits of the HTTP port.
     var httpLimits: HTTPLimits {
         var limits = HTTPLimits()
         limits.maximumBodyByteCount = storage.maximumValueByteCount
         return limits
     }
 
-    /// What the port for Redis clients takes, or `nil` when there is to be none.
+    /// The configuration of the Redis port, or `nil` when it is disabled.
     var respServerConfiguration: RESPServerConfiguration? {
         guard resp.bindAddress != nil || !resp.unixSocket.isEmpty else { return nil }
         let longest = storage.maximumValueByteCount
