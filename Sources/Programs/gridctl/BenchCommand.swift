@@ -10,7 +10,7 @@ import GridRuntime
     import Darwin
 #endif
 
-/// Measures how soon a node answers clients of the Redis protocol, each of which sends one request after the other.
+/// Measures a node's latency with Redis clients that each send one request at a time.
 ///
 /// The entries that it writes begin with ``keyPrefix``, and are gone a minute later.
 struct BenchCommand {
@@ -36,7 +36,7 @@ struct BenchCommand {
 
     private let host: String
     private let port: String
-    /// The command by which clients say who they are; `nil` when they need not.
+    /// The `AUTH` command; `nil` when no user or password was given.
     private let login: [[UInt8]]?
     private let wantsJSON: Bool
     private let clientCount: Int
@@ -66,7 +66,7 @@ struct BenchCommand {
             count: try arguments.count("--value-bytes", in: 0...(1 << 24), standard: 100))
     }
 
-    /// Sends requests until the time is over; a refused one ends it.
+    /// Sends requests until the time is over; an error reply ends the benchmark.
     func run() throws(CommandProblem) -> CommandResult {
         let clock = SystemClock()
         var connections: [LoadConnection] = []
@@ -85,7 +85,7 @@ struct BenchCommand {
         var (reads, writes) = (LatencyCounts(), LatencyCounts())
         var watched = connections.map { pollfd(fd: $0.descriptor, events: Int16(POLLIN), revents: 0) }
         while clock.monotonic < end {
-            // The list is lent for the call, with its length.
+            // Safe because `poll` gets the array with its length and does not keep the pointer.
             guard unsafe poll(&watched, nfds_t(watched.count), 1_000) >= 0 else { continue }
             for (index, connection) in connections.enumerated() where watched[index].revents != 0 {
                 guard try connection.receive() else { continue }
@@ -124,7 +124,7 @@ struct BenchCommand {
         return table.text()
     }
 
-    /// The same for programs, with times in nanoseconds.
+    /// The report as JSON, with latencies in nanoseconds.
     private static func document(_ reads: LatencyCounts, _ writes: LatencyCounts, within time: Duration)
         -> String
     {
@@ -143,7 +143,7 @@ struct BenchCommand {
         ]).jsonLine
     }
 
-    /// A time in milliseconds.
+    /// Formats nanoseconds as milliseconds, rounded up to three decimals.
     private static func text(_ nanoseconds: UInt64) -> String {
         let microseconds = (nanoseconds + 999) / 1_000
         return "\(microseconds / 1_000).\(String(microseconds % 1_000 + 1_000).dropFirst()) ms"

@@ -6,7 +6,7 @@ struct Command {
     private let specification: CommandSpecification
     let arguments: CommandArguments
 
-    /// Understands the arguments of the program, which do not include its name.
+    /// Parses the arguments of the program, which do not include its name.
     init(_ arguments: [String], at now: WallTime, hasColours: Bool = false) throws(CommandProblem) {
         let typed = try ProgramDescription.gridctl.parse(Self.spelledOut(arguments))
         if let operand = typed.description.operand, operand.isRequired, typed.requiredOperand.isEmpty {
@@ -20,7 +20,7 @@ struct Command {
         self.arguments = CommandArguments(typed, at: now, hasColours: hasColours)
     }
 
-    /// The arguments with the commands that everybody tries first in the form that the table has.
+    /// Rewrites `--version`, `--help`, `-h` and an empty command line as the commands `version` and `help`.
     private static func spelledOut(_ arguments: [String]) -> [String] {
         if arguments == ["--version"] { return ["version"] }
         let asksForHelp = arguments.contains { ["--help", "-h"].contains($0) }
@@ -30,7 +30,7 @@ struct Command {
         return ["help", subject.joined(separator: " ")]
     }
 
-    /// Does it, and returns what there is to say.
+    /// Runs the command and returns its output.
     func run() throws(CommandProblem) -> CommandResult {
         try specification.run(arguments)
     }

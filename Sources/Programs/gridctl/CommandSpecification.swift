@@ -20,7 +20,7 @@ struct CommandSpecification: Sendable {
     }
 }
 
-/// What a command has to say.
+/// The output of a command, and whether it succeeded.
 struct CommandResult: Equatable, Sendable {
     /// Without the last line break; nothing is printed when it is empty.
     var text: String
@@ -28,7 +28,7 @@ struct CommandResult: Equatable, Sendable {
     var isSuccess = true
 }
 
-/// What follows the name of a command, and what the command needs of its surroundings.
+/// The parsed arguments of a command, with the current time and whether the terminal has colours.
 struct CommandArguments: Equatable, Sendable {
     private let typed: ParsedCommand
     let now: WallTime
@@ -41,7 +41,7 @@ struct CommandArguments: Equatable, Sendable {
         self.hasColours = hasColours
     }
 
-    /// What was typed behind the name; empty when nothing was.
+    /// The argument after the command's name; empty when there is none.
     var operand: String { typed.operand ?? "" }
 
     /// The value of an option that must be there.
@@ -51,7 +51,7 @@ struct CommandArguments: Equatable, Sendable {
 
     func contains(_ name: String) -> Bool { typed.contains(name) }
 
-    /// Whether the output is for programs.
+    /// Whether `-o json` was given.
     var wantsJSON: Bool {
         get throws(CommandProblem) {
             guard typed.description.option(named: "-o") != nil else { return false }
@@ -63,7 +63,7 @@ struct CommandArguments: Equatable, Sendable {
         }
     }
 
-    /// The whole number that an option has.
+    /// The integer value of an option, or `standard` if the option is absent.
     func count(_ name: String, in range: ClosedRange<Int>, standard: Int) throws(CommandProblem) -> Int {
         try typed.number(name, in: range) ?? standard
     }

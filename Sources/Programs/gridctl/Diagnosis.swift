@@ -13,16 +13,16 @@ struct Diagnosis {
 
     private static let maximumClockOffsetInMilliseconds = 100
     private static let certificateWarningInMilliseconds = 14 * 86_400_000
-    /// By how much capacities may differ.
+    /// The largest ratio between two capacities that still counts as even.
     private static let tolerance = 1.25
     private static let namedMemberCount = 5
 
     private let cluster: DocumentNode
     private let load: DocumentNode
-    /// The members that have replied with their figures, and those of them that tell about their program.
+    /// The members that have replied with their figures, and those of them that also report a program version, unlike embedded ones.
     private let members: [DocumentNode]
     private let programs: [DocumentNode]
-    /// Those that own slots, by their zones.
+    /// The members that own slots, grouped by zone.
     private let zones: [String: [DocumentNode]]
     private let weights: [String: Int]
 
@@ -148,7 +148,7 @@ struct Diagnosis {
         ]
     }
 
-    /// Slots go by weight, so memory should too.
+    /// Finds members with too little memory for their weight, since slots are assigned in proportion to weight.
     private func weighting(of members: [DocumentNode]) -> [Finding] {
         let shares = members.map {
             Double($0["memory_limit_bytes"].count) / Double(weights[$0["name"].text] ?? 1)

@@ -21,6 +21,6 @@ extension DocumentNode {
         return text
     }
 
-    /// A whole number; 0 when it is none.
+    /// The value as an integer; 0 when it is not one.
     var count: Int { Int(text) ?? 0 }
 }

@@ -11,7 +11,7 @@ struct HostSetup {
         let zone: String
     }
 
-    /// Random words.
+    /// The randomly generated cluster secret, HTTP token and passwords.
     struct Secrets {
         let (cluster, token, password, adminPassword): (String, String, String, String)
 
@@ -65,7 +65,7 @@ struct HostSetup {
         return Host(name: String(bare), zone: String(text.dropFirst(name.count + 1)))
     }
 
-    /// What clients and operators need, and no host.
+    /// The files for clients and operators, which belong to no particular host.
     var sharedFiles: [(name: String, text: String)] {
         [
             ("password", secrets.password + "\n"), ("admin-password", secrets.adminPassword + "\n"),
@@ -114,14 +114,14 @@ struct HostSetup {
             """
     }
 
-    /// One of each zone first, so that the loss of a zone leaves some.
+    /// The seed hosts, starting with one from each zone so that the loss of a zone leaves some.
     private var seeds: [Host] {
         var zones = Set<String>()
         let firsts = hosts.filter { zones.insert($0.zone).inserted }
         return Array((firsts + hosts.filter { !firsts.contains($0) }).prefix(Self.seedCount))
     }
 
-    /// Client libraries ask for the role of a node and for its settings.
+    /// The ACL file; the default user keeps `ROLE` and `CONFIG GET`, because client libraries call them.
     private var users: String {
         func digest(_ password: String) -> String { SecureDigest(of: Array(password.utf8)).hexadecimal }
         return """
@@ -135,7 +135,7 @@ struct HostSetup {
         quoted(host.name.contains(":") ? "[\(host.name)]:7946" : "\(host.name):7946")
     }
 
-    /// A text that is neither YAML nor a reference to a variable.
+    /// Quotes a value and escapes `${`, so that it is read as neither YAML syntax nor a variable reference.
     private static func quoted(_ text: String) -> String {
         let followers = text.dropFirst().map(Optional.init) + [nil]
         return DocumentValue.text(

@@ -64,7 +64,7 @@ struct InitCommand {
                 """)
     }
 
-    /// Has the node's own loader judge the names and the size.
+    /// Validates a host's generated configuration with the loader that `gridcached` uses.
     private func validate(_ host: HostSetup.Host) throws(CommandProblem) {
         let bytes = Array(setup.configuration(of: host).utf8)
         let loader = ConfigurationLoader(
@@ -87,7 +87,7 @@ struct InitCommand {
     }
 
     private func makeFolder(_ path: String) throws(CommandProblem) {
-        // The path is lent for the call.
+        // Safe because `mkdir` does not keep the pointer.
         guard unsafe mkdir(path, 0o700) != 0 else { return }
         guard errno == EEXIST else { throw Self.failure(of: path) }
         throw CommandProblem(
@@ -97,7 +97,7 @@ struct InitCommand {
     private func write(_ files: [(name: String, text: String)], into folder: String) throws(CommandProblem) {
         for (name, text) in files {
             let (path, bytes) = ("\(folder)/\(name)", Array(text.utf8))
-            // The path and the bytes are lent for the calls.
+            // Safe because these calls do not keep the pointers to the path and the bytes, and the stream is closed after its last use.
             let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
             guard descriptor >= 0, let file = unsafe fdopen(descriptor, "w") else {
                 throw Self.failure(of: path)
@@ -108,7 +108,7 @@ struct InitCommand {
     }
 
     private static func failure(of path: String) -> CommandProblem {
-        // The text is copied at once.
+        // Safe because the string that `strerror` returns is copied at once.
         let reason = unsafe String(cString: strerror(errno))
         return CommandProblem(message: "cannot write \(path): \(reason)")
     }

@@ -9,7 +9,7 @@ import GridDeterminism
 
 /// A connection to the port for Redis clients that has one request under way at a time.
 ///
-/// Memory safety: every pointer is lent for the call to which it is handed, with its length.
+/// Memory safety: every buffer is passed with its length, and no call keeps a pointer.
 final class LoadConnection {
     let descriptor: Int32
     var sentAt = Instant.zero
@@ -61,14 +61,14 @@ final class LoadConnection {
 
     /// Takes what has arrived, and returns whether the reply is whole.
     ///
-    /// - Throws: what the node says instead of doing what it is asked to.
+    /// - Throws: a problem if the node replies with an error or closes the connection.
     func receive() throws(CommandProblem) -> Bool {
         let count = unsafe recv(descriptor, &buffer, buffer.count, 0)
         guard count > 0 else { throw Self.lost }
         received += buffer[..<count]
         guard let end = received.firstIndex(of: 10), end > 1 else { return false }
         let line = String(decoding: received[1..<(end - 1)], as: UTF8.self)
-        // A value follows its length, and ends like a line.
+        // A bulk string follows its length line, and ends with CRLF.
         let isValue = received[0] == UInt8(ascii: "$") && line != "-1"
         guard received.count >= end + 1 + (isValue ? (Int(line) ?? 0) + 2 : 0) else { return false }
         if received[0] == UInt8(ascii: "-") { throw CommandProblem(message: "the node replied: \(line)") }

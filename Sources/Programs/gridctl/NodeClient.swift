@@ -3,19 +3,19 @@ import GridDocument
 import GridHTTPClient
 import GridYAML
 
-/// Asks a node by its HTTP port.
+/// A client of a node's HTTP port.
 struct NodeClient: Equatable {
     private static let maximumLineByteCount = 16 << 20
 
     /// Where the node listens, such as `http://127.0.0.1:7980`.
     let address: String
-    /// What the node wants to be shown; `nil` for nothing.
+    /// The bearer token; `nil` if there is none.
     let token: String?
     var timeout = Duration.seconds(10)
 
-    /// Has the node answer a request.
+    /// Sends a request, and returns the body of the response.
     ///
-    /// - Throws: what to do about it, when there is no answer or the node refuses.
+    /// - Throws: a problem that explains why the node did not answer or returned an error.
     @discardableResult
     func ask(_ path: String, by method: String = "GET", body: String? = nil) throws(CommandProblem) -> [UInt8]
     {
@@ -31,9 +31,9 @@ struct NodeClient: Equatable {
         return answer.body
     }
 
-    /// Gives each line of an endless answer to `receive`, until that returns `false`.
+    /// Passes each line of a streamed response to `receive`, until that returns `false`.
     ///
-    /// - Throws: why the answer has ended before that.
+    /// - Throws: a problem if the stream fails or ends before then.
     func follow(_ path: String, _ receive: ([UInt8]) -> Bool) throws(CommandProblem) {
         var call = HTTPCall("GET", address + path, fields: fields)
         call.timeout = .zero
@@ -78,10 +78,10 @@ struct NodeClient: Equatable {
         }
     }
 
-    /// Whether anybody answers there, whatever it says.
+    /// Whether any server responds at the address, whatever the status code.
     var isAnswered: Bool { (try? HTTPCall("GET", address + "/livez").answer()) != nil }
 
-    /// What the node answers at `path`, understood.
+    /// The node's response at `path`, parsed.
     func document(_ path: String, by method: String = "GET") throws(CommandProblem) -> DocumentNode {
         let bytes = try ask(path, by: method)
         do throws(DocumentProblem) {

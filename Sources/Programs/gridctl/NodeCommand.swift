@@ -8,7 +8,7 @@ import GridIdentity
     import Darwin
 #endif
 
-/// What a running node is asked or told.
+/// The commands that query or control a running node through its HTTP port.
 struct NodeCommand: Equatable {
     enum Question: Equatable {
         case status
@@ -17,10 +17,10 @@ struct NodeCommand: Equatable {
         case statistics
         case hotKeys
         case snapshots
-        /// In the key space that a Redis client selects by this number.
+        /// The owners of a key in the database that a Redis client selects by the number `keySpace`.
         case explain(key: String, keySpace: Int)
 
-        /// Where a node answers it.
+        /// The HTTP path that answers the question.
         var path: String {
             switch self {
             case .status: "/v1/cluster?sync=true"
@@ -35,7 +35,7 @@ struct NodeCommand: Equatable {
     }
 
     static let standardAddress = "http://127.0.0.1:7980"
-    /// How long a node may take to hand over and to end, in seconds: longer than its default limits.
+    /// The timeout in seconds for a node to hand off its slots and exit, which is longer than its default limits.
     private static let leavingPatience = 3_720
 
     let client: NodeClient
@@ -51,7 +51,7 @@ struct NodeCommand: Equatable {
         wantsJSON = try arguments.wantsJSON
     }
 
-    /// The address as the paths follow it: with the scheme, and without a slash at the end, as browsers show it.
+    /// The base URL for an address: with a scheme, and without the trailing slash that browsers add.
     static func url(of address: String) -> String {
         var url = address.contains("://") ? address : "http://\(address)"
         while url.hasSuffix("/") { url.removeLast() }
@@ -60,7 +60,7 @@ struct NodeCommand: Equatable {
 
     // MARK: Questions
 
-    /// Asks, and returns what there is to say.
+    /// Queries the node, and returns its answer as text or JSON.
     func ask(_ question: Question) throws(CommandProblem) -> CommandResult {
         if wantsJSON { return CommandResult(text: try json(question.path)) }
         let answer = try client.document(
@@ -87,7 +87,7 @@ struct NodeCommand: Equatable {
             .map([DocumentField(key: "total", keyPosition: own.position, value: own)]), at: own.position)
     }
 
-    /// What will hurt the cluster; it is no success when there is anything.
+    /// Runs `gridctl doctor`, which fails if it finds any problem.
     func diagnose() throws(CommandProblem) -> CommandResult {
         let diagnosis = Diagnosis(cluster: try client.document("/v1/cluster"), load: try load())
         return CommandResult(
@@ -95,12 +95,12 @@ struct NodeCommand: Equatable {
             isSuccess: diagnosis.findings.isEmpty)
     }
 
-    /// What the node answers at `path`, as it answers it.
+    /// The node's response at `path`, unparsed and without its final newline.
     private func json(_ path: String) throws(CommandProblem) -> String {
         String(decoding: try client.ask(path).dropLast(), as: UTF8.self)
     }
 
-    /// Whether the node can be stopped; it is no success when it cannot.
+    /// Runs `gridctl safe-to-stop`, which fails if the node cannot be stopped safely.
     func checkSafety() throws(CommandProblem) -> CommandResult {
         let report = try client.document("/v1/safe-to-stop")
         let isSafe = report["is_safe"].text == "true"
@@ -110,9 +110,9 @@ struct NodeCommand: Equatable {
 
     // MARK: Changes
 
-    /// Has nobody send the node anything new, and waits until its Redis clients have gone.
+    /// Marks the node as not ready, and waits up to `--wait` seconds for its Redis clients to disconnect.
     ///
-    /// It is no success when some are left.
+    /// With `--wait`, the command fails if clients remain.
     func drain(_ arguments: CommandArguments) throws(CommandProblem) -> CommandResult {
         let patience = try arguments.count("--wait", in: 0...86_400, standard: 0)
         var clientCount = try client.document("/v1/drain", by: "PUT")["clients"].count
@@ -144,7 +144,7 @@ struct NodeCommand: Equatable {
         )
     }
 
-    /// Has the node end, and waits until nobody answers at its address.
+    /// Makes the node leave the cluster, and waits until its HTTP port stops answering.
     func leave(isRestart: Bool) throws(CommandProblem) -> CommandResult {
         try client.ask(isRestart ? "/v1/leave?restart=true" : "/v1/leave", by: "PUT")
         for _ in 0..<Self.leavingPatience {
@@ -156,7 +156,7 @@ struct NodeCommand: Equatable {
         throw CommandProblem(message: "the node is still running after \(Self.leavingPatience) seconds")
     }
 
-    /// Has all members give a failed one up for good.
+    /// Makes the cluster forget a dead member permanently.
     func forget(_ name: String) throws(CommandProblem) -> CommandResult {
         try client.ask("/v1/members/\(PercentCoding.segment(name.utf8))", by: "DELETE")
         return CommandResult(text: "the member is forgotten; if it returns, it discards its entries")
@@ -168,7 +168,7 @@ struct NodeCommand: Equatable {
         return CommandResult(text: "")
     }
 
-    /// Prints the level of the log, or sets it if there is one to set.
+    /// Prints the log level if `level` is empty, and sets it otherwise.
     func logLevel(_ level: String) throws(CommandProblem) -> CommandResult {
         guard !level.isEmpty else { return CommandResult(text: try json("/v1/log-level")) }
         try client.ask("/v1/log-level", by: "PUT", body: level)
@@ -177,7 +177,7 @@ struct NodeCommand: Equatable {
 
     /// The first line of a file with a secret.
     static func readFirstLine(_ path: String) throws(CommandProblem) -> String {
-        // The path is lent for the call.
+        // Safe because `fopen` does not keep the pointer, and the stream is closed only on return.
         guard let file = unsafe fopen(path, "r") else { throw CommandProblem(message: "cannot read \(path)") }
         defer { unsafe fclose(file) }
         var bytes: [UInt8] = []

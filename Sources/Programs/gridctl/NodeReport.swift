@@ -2,11 +2,11 @@ import GridDeterminism
 import GridDocument
 import GridRuntime
 
-/// What a node answered, as people read it.
+/// Formats a node's responses as text for people.
 enum NodeReport {
     private static let slotCount = 16_384
 
-    /// `load` is the answer about all members.
+    /// The output of `gridctl status`; `load` is the response of `/v1/load`, which covers all members.
     static func status(of cluster: DocumentNode, _ load: DocumentNode, hasColours: Bool = false) -> String {
         let members = cluster["members"].items
         let live = members.count { ["alive", "suspected"].contains($0["state"].text) }
@@ -32,7 +32,7 @@ enum NodeReport {
             """
     }
 
-    /// It shows all slots as synced only if every key has all its replicas.
+    /// The sync state of the slots, which shows all of them as synced only if every key has all its replicas.
     private static func sync(_ report: DocumentNode) -> String {
         let (owned, synced) = (report["owned_slots"].count, report["synced_slots"].count)
         guard report["is_complete"].text != "true" else { return "\(synced) of \(owned) synced" }
@@ -48,7 +48,7 @@ enum NodeReport {
         let (restored, latest) = (state["restored_id"].text, state["latest_id"].text)
         let progress = state["is_restoring"].text == "true" ? "\(state["restore_percent"].count) %" : "done"
         let time = WallTime(milliseconds: UInt64(clamping: state["latest_at_ms"].count)).timestamp
-        // A path or a server may have put anything into it.
+        // Quote the message, because it may contain arbitrary text from a path or an S3 server.
         let problem =
             state["problem"].text.isEmpty ? "none" : DocumentValue.text(state["problem"].text).jsonLine
         return """
@@ -149,7 +149,7 @@ enum NodeReport {
 
     private static func isLive(_ holding: String) -> Bool { holding == "value" || holding == "collection" }
 
-    /// What the copies amount to.
+    /// Summarises what the owners hold of a key, in one phrase.
     private static func verdict(on owners: [DocumentNode]) -> String {
         let versions = Set(owners.map { $0["version"].text }.filter { !$0.isEmpty })
         let holds = owners.map { $0["holds"].text }

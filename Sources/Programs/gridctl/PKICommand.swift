@@ -42,11 +42,11 @@ struct PKICommand: Equatable {
                 """)
     }
 
-    /// Makes the folder and those around it; any problem shows when the first file is written.
+    /// Creates the folder and its parents; any error surfaces when the first file is written.
     private func makeFolder() {
         let ends = directory.indices.filter { directory[$0] == "/" && $0 != directory.startIndex }
         for end in ends + [directory.endIndex] {
-            // One that exists will do. The path is lent for the call.
+            // An error is ignored, since the folder may exist. Safe because `mkdir` does not keep the pointer.
             _ = unsafe mkdir(String(directory[..<end]), 0o700)
         }
     }
@@ -95,15 +95,15 @@ struct PKICommand: Equatable {
         return CommandResult(text: lines.joined(separator: "\n"))
     }
 
-    /// The files that end in `.pem`, without that, in order.
+    /// The sorted names of the `.pem` files, without the extension.
     private static func certificateNames(in directory: String) throws(CommandProblem) -> [String] {
-        // The path is lent for the call.
+        // Safe because `opendir` does not keep the pointer.
         guard let stream = unsafe opendir(directory) else {
             throw CommandProblem(message: "cannot read the directory \(directory)")
         }
         defer { unsafe closedir(stream) }
         var names: [String] = []
-        // An entry is valid until the next one is read, and its name ends with a zero.
+        // Safe because each name is null-terminated and is copied before the next `readdir` invalidates its entry.
         while let entry = unsafe readdir(stream) {
             let name = unsafe withUnsafeBytes(of: entry.pointee.d_name) { bytes in
                 unsafe String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)

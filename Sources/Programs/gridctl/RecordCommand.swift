@@ -27,7 +27,7 @@ struct RecordCommand {
     ]
 
     private static let pollMicroseconds: UInt32 = 100_000
-    /// A thread may take down a request this long after it read the clock.
+    /// A node's thread may record a request up to this long after it read the clock, so newer rows are held back for sorting.
     private static let delayInMilliseconds: UInt64 = 200
     /// Room in the file for saying why it ends.
     private static let endingByteCount = 400
@@ -58,7 +58,7 @@ struct RecordCommand {
     func run() throws(CommandProblem) -> CommandResult {
         var (nodes, gap) = try begin()
         defer { for index in nodes.indices { try? nodes[index].fetch(ends: true) } }
-        // The path outlives the call.
+        // Safe because `open` does not keep the pointer.
         let file =
             path == "-"
             ? dup(STDOUT_FILENO) : unsafe open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o644)
@@ -109,7 +109,7 @@ struct RecordCommand {
         return CommandResult(text: "", isSuccess: problem == nil)
     }
 
-    /// Begins to record at every member, or at those that were named; `gap` says whom that leaves out.
+    /// Starts recording at every member, or at those of `--nodes`; `gap` names the members that this leaves out.
     private func begin() throws(CommandProblem) -> (nodes: [RecordedNode], gap: String?) {
         let entry = addresses.map { NodeClient(address: $0[0], token: first.token) } ?? first
         let cluster = try entry.document("/v1/cluster")
@@ -153,7 +153,7 @@ struct RecordCommand {
     private func write(_ bytes: [UInt8], to file: Int32) throws(CommandProblem) {
         var rest = bytes[...]
         while !rest.isEmpty {
-            // The bytes outlive the call.
+            // Safe because `write` does not keep the pointer.
             let count = unsafe rest.withUnsafeBytes { unsafe writeBytes(file, $0) }
             guard count > 0 else { throw failure(ofFile: "write") }
             rest = rest.dropFirst(count)
@@ -161,7 +161,7 @@ struct RecordCommand {
     }
 
     private func failure(ofFile verb: String) -> CommandProblem {
-        // The text is copied at once.
+        // Safe because the string that `strerror` returns is copied at once.
         CommandProblem(message: "cannot \(verb) \(path): \(unsafe String(cString: strerror(errno)))")
     }
 }

@@ -1,6 +1,6 @@
 import GridCommandLine
 
-/// A node that records its clients' requests, and the rows that it has handed out and that are not written yet.
+/// A node that records its clients' requests, and the rows that were fetched from it but are not written yet.
 struct RecordedNode {
     struct Row {
         let milliseconds: UInt64
@@ -12,19 +12,19 @@ struct RecordedNode {
     private let client: NodeClient
     private let path: String
     private var rows: [Row] = []
-    /// Up to when the node has handed out everything, by its clock.
+    /// The time, by the node's clock, up to which all its rows have been fetched.
     private(set) var completeUntil: UInt64 = 0
 
     /// Begins the recording.
     init(_ client: NodeClient, salt: String, partsPerMillion: Int) throws(CommandProblem) {
         var client = client
-        // The other nodes must be asked again within ten seconds.
+        // Keep the timeout short, because the other nodes end their recordings unless they are polled within ten seconds.
         client.timeout = .seconds(4)
         (self.client, path) = (client, "/v1/trace?salt=\(salt)&sample_ppm=\(partsPerMillion)")
         name = String(decoding: try client.ask(path, by: "PUT").prefix { $0 != 10 }, as: UTF8.self)
     }
 
-    /// `ends`: whether that is the end of the recording.
+    /// Fetches the new rows, and also ends the recording if `ends` is set.
     mutating func fetch(ends: Bool) throws(CommandProblem) {
         let body = try client.ask(path, by: ends ? "DELETE" : "POST")
         for line in body.split(separator: 10) {

@@ -89,7 +89,7 @@ struct SnapshotCommand {
             text: fields.map { "\($0.key): \($0.value.jsonLine)\n" }.joined() + "\n" + table.text())
     }
 
-    /// Reads every part; it is no success when a restore would skip anything.
+    /// Reads every part, and fails if a restore would skip anything.
     func verify() throws(CommandProblem) -> CommandResult {
         let (snapshot, skipped) = try chosen()
         let (problems, parts) = (try visit(snapshot) { _, _, _ in }, snapshot.layers.flatMap(\.parts))
@@ -205,7 +205,7 @@ struct SnapshotCommand {
         return (snapshot, skipped)
     }
 
-    /// Empty when there is no sound snapshot.
+    /// The cluster that `--cluster` names, or else the only one with snapshots; empty when there is no intact snapshot.
     private func cluster(in listing: SnapshotListing?) throws(CommandProblem) -> String {
         if let name = arguments["--cluster"] { return name }
         let clusters = if let listing { listing.clusters } else { try self.listing().clusters }
@@ -217,7 +217,7 @@ struct SnapshotCommand {
         return clusters.first ?? ""
     }
 
-    /// Gives `body` the entries that count; returns what is wrong, a sentence for each part.
+    /// Passes `body` the entries that no later layer supersedes; returns a message for each damaged part.
     private func visit(_ snapshot: Snapshot, _ body: EntryBlock.Visitor) throws(CommandProblem) -> [String] {
         var problems: [String] = []
         for layer in snapshot.layers {

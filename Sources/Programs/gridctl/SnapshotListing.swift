@@ -3,12 +3,12 @@ import GridDocument
 import GridRuntime
 import GridSnapshotFormat
 
-/// The snapshots of all clusters in a folder or a bucket, and what a restore and the retention make of each.
+/// The snapshots of all clusters in a folder or a bucket, with those that a restore would choose and those that retention holds.
 struct SnapshotListing {
     private let shelf: SnapshotShelf
     private let clean: [SnapshotID]
     private var rows: [(id: SnapshotID, content: Result<Snapshot, SnapshotError>)] = []
-    /// For each cluster, what its next start chooses.
+    /// For each cluster, the snapshot that its next start would restore.
     private var chosen: [SnapshotID] = []
     private var held: [SnapshotID] = []
 
@@ -30,7 +30,7 @@ struct SnapshotListing {
             }
         }
         let known = rows.compactMap { try? $0.content.get() }
-        // With a snapshot of a later release in the place, this one removes nothing and so holds nothing.
+        // If there is a snapshot in a newer format, this release removes no snapshots and so marks none as held.
         for (cluster, id) in zip(clusters, chosen) {
             held += (try? Retention(of: cluster, on: shelf, known: known).held(besides: id)) ?? []
         }

@@ -1,6 +1,6 @@
-/// Columns that stand below one another, for people.
+/// A text table with aligned columns.
 struct TextTable {
-    /// The states of members that stand out, and how terminals are told so (ECMA-48, section 8.3.117).
+    /// The terminal colour codes of the member states that are highlighted (ECMA-48, section 8.3.117).
     private static let colours = ["alive": "32", "suspected": "33", "quarantined": "33", "dead": "31"]
 
     private var rows: [[String]]

@@ -8,7 +8,7 @@ import GridRuntime
     import Darwin
 #endif
 
-/// Shows what a node does, again and again.
+/// Shows a node's activity, refreshed periodically.
 struct TopCommand {
     /// What a node has counted at one moment.
     struct Numbers {
@@ -24,7 +24,7 @@ struct TopCommand {
         }
     }
 
-    /// What is told for each second: its title, and what `/v1/stats` calls it.
+    /// The counters that are shown as rates per second, each with its title and its name in `/v1/stats`.
     private static let rates = [
         ("Commands", "commands"), ("Hits", "hits"), ("Misses", "misses"), ("Writes", "accepted_writes"),
         ("Evictions", "evictions"),
@@ -43,7 +43,7 @@ struct TopCommand {
         pictureCount = try arguments.count("--count", in: 1...Int.max, standard: .max)
     }
 
-    /// Draws until there were enough pictures, or somebody stops the program.
+    /// Refreshes the display `--count` times, or until the program is interrupted.
     func run() throws(CommandProblem) -> CommandResult {
         var former: Numbers?
         for number in 0..<pictureCount {
@@ -63,7 +63,7 @@ struct TopCommand {
         return CommandResult(text: "")
     }
 
-    /// On a terminal each picture takes the place of the one before.
+    /// Prints one frame, clearing the screen first on a terminal.
     private func draw(_ picture: String) {
         StandardStream.output.write((isatty(1) == 1 ? "\u{1B}[H\u{1B}[2J" : "") + picture + "\n")
     }

@@ -8,7 +8,7 @@ import GridRuntime
 #endif
 
 do throws(CommandProblem) {
-    // The name is lent for the call. Some people want no colours; see no-color.org.
+    // `NO_COLOR` turns colours off; see no-color.org. Safe because `getenv` does not keep the pointer, and its result is not dereferenced.
     let isPlain = unsafe getenv("NO_COLOR") != nil
     let command = try Command(
         Array(CommandLine.arguments.dropFirst()), at: SystemClock().wall,

@@ -6,7 +6,7 @@ import GridCommandLine
     import Darwin
 #endif
 
-/// The growing pauses between attempts at what a server cannot do yet; they add up to about a minute.
+/// Exponential backoff for retries after a server's temporary errors; the pauses add up to about a minute.
 struct Backoff {
     private static let pauseCount = 16
 

@@ -70,7 +70,7 @@ struct ImportCommand {
         switch source {
         case .file(let path):
             let file = try FileSource(path)
-            // The check of a large file takes long: a wrong target should not have to wait for it.
+            // Test the connection first, so that a wrong target fails before the slow check of a large file.
             _ = try connect()
             defer { progress.end() }
             do throws(CommandProblem) { copy = try file.prepare(within: limits, showing: &progress) } catch {

@@ -11,7 +11,7 @@ import Synchronization
 
 private let isInterrupted = Atomic(false)
 
-/// Tells on standard error how far an import is: as a bar on a terminal, otherwise as a line every few seconds.
+/// Reports an import's progress on standard error: as a bar on a terminal, otherwise as a line every few seconds.
 ///
 /// It also ends the import after the first SIGINT or SIGTERM, so that the summary is still printed.
 struct ImportProgress {

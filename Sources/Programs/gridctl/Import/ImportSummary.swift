@@ -70,7 +70,7 @@ struct ImportSummary {
 
     var skippedCount: Int { omissions.reduce(0) { $0 + ($1.key.skipsKey ? $1.value.count : 0) } }
 
-    /// Whether another run could import no more.
+    /// Whether the import finished and left out nothing that another attempt could copy.
     var isComplete: Bool { failure == nil && omissions[.refused] == nil && omissions[.notReplayed] == nil }
 
     /// Whether the target has every wanted key as the source has it, as far as the import can tell.

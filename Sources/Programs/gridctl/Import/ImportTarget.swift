@@ -4,7 +4,7 @@ import GridRuntime
 
 /// Sends keys to one node as pipelined `RESTORE` commands; the node passes each on to its primary.
 ///
-/// One batch is under way while the next is gathered, so memory is bounded by two.
+/// One batch is in flight while the next is gathered, so at most two batches are in memory.
 struct ImportTarget {
     struct Key {
         let name: [UInt8]
@@ -12,9 +12,9 @@ struct ImportTarget {
         /// In milliseconds since 1970.
         let expiry: UInt64?
         let payload: [UInt8]
-        /// As `TAG.DUMP` returns them.
+        /// The key's tags, as `TAG.DUMP` returns them.
         let tags: [UInt8]?
-        /// Whether an attempt that the node did not confirm may have stored it.
+        /// Whether an earlier attempt timed out, and so may have stored the key.
         var hasTimedOut = false
 
         func example(_ detail: String? = nil) -> ImportSummary.Example {
@@ -29,7 +29,7 @@ struct ImportTarget {
     private let options: [[UInt8]]
     private let keysPerSecond: Int?
     private let isGridCache: Bool
-    /// How many keys the node had evicted before the import, if it tells.
+    /// How many keys the node had evicted before the import; `nil` if it does not report that.
     private var earlierEvictionCount: Int?
     /// How far the target's clock is ahead of this one.
     private var clockOffsetInMilliseconds: Int64 = 0
@@ -49,7 +49,7 @@ struct ImportTarget {
         self.keysPerSecond = keysPerSecond
         isGridCache = try connection.isGridCache()
         earlierEvictionCount = try evictionCount()
-        // A user who may not ask gets this machine's clock.
+        // If the user may not call `TIME`, this machine's clock is used.
         let time = try connection.call("TIME").items.compactMap { $0.text.flatMap { UInt32($0) } }
         guard time.count == 2 else { return }
         clockOffsetInMilliseconds = Int64(time[0]) * 1_000 + Int64(time[1] / 1_000) - Int64(now)
@@ -72,11 +72,11 @@ struct ImportTarget {
 
     /// Waits until every key has its outcome and has been sent to its replicas, and notes whether the node ran out of room.
     ///
-    /// After a problem, nothing is left to send.
+    /// If the import has failed, it only delivers the pending keys.
     mutating func finish(_ summary: inout ImportSummary) throws(CommandProblem) {
         try drain(&summary)
         guard summary.failure == nil else { return }
-        // The count is that of the largest `replica_count`; a node replies as soon as the members have answered.
+        // 7 is the largest `replica_count` minus the primary. A node replies once the members have answered, even with fewer replicas.
         if isGridCache { _ = try connection.call("WAIT", "7", "0") }
         if let earlierEvictionCount, let count = try evictionCount(), count > earlierEvictionCount {
             summary.note(.evicted, count: count - earlierEvictionCount)
@@ -122,7 +122,7 @@ struct ImportTarget {
         try connection.flush()
     }
 
-    /// Reads the replies to a batch, and repeats what has met a temporary error.
+    /// Reads the replies to a batch, and retries the keys that got a temporary error.
     private func settle(_ batch: [Key], _ summary: inout ImportSummary) throws(CommandProblem) {
         var (keys, backoff) = (batch, Backoff())
         while true {

@@ -31,7 +31,7 @@ struct Importer {
         return true
     }
 
-    /// Takes a key that it ``wants(_:in:)``.
+    /// Sends a key that ``wants(_:in:)`` has accepted to the target, or counts it as skipped.
     mutating func take(
         _ key: [UInt8], in database: UInt64, expiry: UInt64?, _ content: RDBContent, tags: [UInt8]? = nil
     )

@@ -2,14 +2,14 @@ import GridCommandLine
 
 /// A running Redis, Valkey or GridCache as the source of an import: one server, or the primaries of a cluster one after the other.
 struct LiveSource {
-    /// Slots and who serves them.
+    /// A range of slots and its primary.
     private struct SlotRange {
         let first: Int64
         let last: Int64
         let primary: RedisEndpoint
         let primaryID: String?
 
-        /// Nodes may know one primary by different addresses.
+        /// Compares by the primary's ID, because nodes may know one primary by different addresses.
         func agrees(with other: SlotRange) -> Bool {
             first == other.first && last == other.last && primaryID == other.primaryID
         }
@@ -24,7 +24,7 @@ struct LiveSource {
     private var servers: [(endpoint: RedisEndpoint, databases: [UInt64])] = []
     private var keyCount = 0
 
-    /// Asks every server what it has, so that one that is unreachable or not current is found before anything is imported.
+    /// Queries every server first, so that an unreachable or stale one is found before anything is imported.
     init(_ seed: RedisEndpoint, copiesTags: Bool) throws(CommandProblem) {
         (self.seed, self.copiesTags) = (seed, copiesTags)
         slots = try Self.slots(of: try SourceServer.connect(to: seed), seed: seed)

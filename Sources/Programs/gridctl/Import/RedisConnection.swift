@@ -5,12 +5,12 @@ import GridHTTPClient
 final class RedisConnection {
     private static let maximumLineByteCount = 65_536
     private static let maximumDepth = 8
-    /// Of all arrays in one reply; a page of `SCAN` and a map of slots have far fewer.
+    /// The limit on the items of all arrays in one reply; a page of `SCAN` and a map of slots have far fewer.
     private static let maximumItemCount = 1 << 20
 
     /// Such as `the source 10.0.0.1:6379`.
     let name: String
-    /// The strings of one reply may have so many bytes; further ones are passed over.
+    /// The limit on the total size of the strings in one reply; strings beyond it are skipped.
     var maximumReplyByteCount = 64 << 20
     /// How many replies have said that the server is loading its keys.
     private(set) var loadingReplyCount = 0
@@ -40,7 +40,7 @@ final class RedisConnection {
             throw CommandProblem(message: "\(error.message); \(hints.address)")
         }
         guard let code = greeting.errorCode, logsIn || ["NOAUTH", "DENIED"].contains(code) else { return }
-        // A server that does not know AUTH quotes its arguments.
+        // Do not print an `ERR` reply: a server that does not know `AUTH` echoes its arguments, including the password.
         let reason = code == "ERR" ? "the password is wrong or not needed" : greeting.quotation
         throw CommandProblem(message: "cannot log in to \(name): \(reason); \(hints.login)")
     }

@@ -10,7 +10,7 @@ struct RedisEndpoint: Equatable {
     var user: [UInt8]?
     var password: [UInt8]?
     var encryption: ServerConnection.Encryption?
-    /// Of a node of a cluster: the address in the URL, whose host its certificate may name instead of its own.
+    /// For a node of a cluster, the address from the URL, whose host the node's certificate may name instead of its own.
     var clusterAddress: String?
     /// The number behind the slash of a URL.
     private(set) var database: UInt64?

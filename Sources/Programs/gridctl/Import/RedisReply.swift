@@ -6,7 +6,7 @@ enum RedisReply: Equatable {
     case integer(Int64)
     /// A simple or a bulk string.
     case string([UInt8])
-    /// A bulk string above the limit of the connection; it was passed over.
+    /// A bulk string above the limit of the connection; it was skipped.
     case oversized
     case error(String)
     case array([RedisReply])

@@ -1,15 +1,15 @@
 import GridCommandLine
 
-/// What a server has counted of the events that let a scan pass over keys without an error.
+/// A server's counts of the events that can make a scan silently miss keys.
 struct SourceDisruptions {
     private let name: String
-    /// Calls of `SWAPDB`; 0 if the server does not tell.
+    /// Calls of `SWAPDB`; 0 if the server does not report them.
     private var swapCount = 0
     /// For GridCache: members that are dead now; the others answer for their slots, with or without the keys.
     private var deadCount = 0
     /// For GridCache: how often a member has failed so far.
     private var failureCount = 0
-    /// Release 0.3.0 and earlier do not tell it, so it is taken for the least.
+    /// For GridCache: its `replica_count`, taken to be 1 for release 0.3.0 and earlier, which do not report it.
     private var replicaCount = 1
 
     init(of connection: RedisConnection) throws(CommandProblem) {
@@ -34,7 +34,7 @@ struct SourceDisruptions {
         replicaCount = facts["replica_count"].flatMap { Int($0) } ?? 1
     }
 
-    /// Requires that a scan which began at `earlier`, and has ended now, has met every key.
+    /// Throws if a scan that began at `earlier`, and has ended now, may have missed keys.
     func requireNone(since earlier: SourceDisruptions) throws(CommandProblem) {
         guard swapCount <= earlier.swapCount else {
             throw CommandProblem(

@@ -3,7 +3,7 @@ import GridRDB
 
 /// One server, or one primary of a cluster, whose keys are read with `SCAN`, `DUMP` and `PTTL`.
 ///
-/// These work on managed services, too, and make the server fork no snapshot. GridCache has `TAG.DUMP` for the last two.
+/// These commands work on managed services too, and do not make the server fork. With GridCache, `TAG.DUMP` replaces the last two.
 struct SourceServer {
     /// The replies about one key.
     private struct Dump {
@@ -19,7 +19,7 @@ struct SourceServer {
     /// The limit for replies other than values.
     private static let maximumListByteCount = 256 << 20
     private static let maximumProbedDatabaseCount: UInt64 = 1_024
-    /// How often the scan of a database begins anew because the server has reloaded its keys.
+    /// How many times the scan of a database is restarted, at most, because the server has reloaded its keys.
     private static let maximumRestartCount = 3
 
     private let connection: RedisConnection
@@ -44,7 +44,7 @@ struct SourceServer {
         try SourceState(connection: connection).awaitLoading()
         isGridCache = try connection.isGridCache()
         readsTags = isGridCache && copiesTags
-        // Keeps the order in which the source evicts; a server before Redis 7.2 refuses it.
+        // Keeps the import from changing the source's eviction order; the error from a server before Redis 7.2 is ignored.
         _ = try connection.call("CLIENT", "NO-TOUCH", "ON")
         guard readsTags, try connection.call("TAG.DUMP").quotation.contains("unknown command") else { return }
         throw CommandProblem(
@@ -141,13 +141,13 @@ struct SourceServer {
 
     private var dumpCommand: String { readsTags ? "TAG.DUMP" : "DUMP" }
 
-    /// Returns the keys that have met a temporary error.
+    /// Copies a batch of keys, and returns those that got a temporary error.
     private mutating func copy(_ keys: [[UInt8]], in database: UInt64, to importer: inout Importer)
         throws(CommandProblem) -> [(key: [UInt8], reply: RedisReply)]
     {
         let commands = (readsTags ? [dumpCommand] : [dumpCommand, "PTTL"]).map { Array($0.utf8) }
         for key in keys { for command in commands { connection.enqueue([command, key]) } }
-        // Taken before the server looks, so that no TTL grows.
+        // Read the time before the server computes the TTLs, so that no expiry is extended.
         let askedAt = importer.now
         try connection.flush()
         connection.maximumReplyByteCount = importer.limits.maximumEncodedByteCount
@@ -220,7 +220,7 @@ struct SourceServer {
         return nil
     }
 
-    /// A new encoding may be that of a type that GridCache has, and then the import is incomplete.
+    /// Skips a key with an unknown encoding; if GridCache supports the key's type, that makes the import incomplete.
     private func skip(unknown key: ImportSummary.Example, _ importer: inout Importer) throws(CommandProblem) {
         let type = try connection.call([Array("TYPE".utf8), key.name]).text
         guard type.map(["string", "list", "set", "zset", "hash"].contains) ?? true else {

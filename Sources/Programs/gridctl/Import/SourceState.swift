@@ -1,12 +1,12 @@
 import GridCommandLine
 
-/// Finds out whether a server has the current keys; it answers reads all the same when it does not.
+/// Checks that a server's keys are current, since it answers reads even when they are not.
 struct SourceState {
     let connection: RedisConnection
 
     /// Returns whether the server is a replica.
     ///
-    /// - Throws: a problem if it is one that is not known to follow its primary.
+    /// - Throws: a problem if it is a replica that is not known to be in sync with its primary.
     @discardableResult
     func requireLink() throws(CommandProblem) -> Bool {
         let (role, isLinked) = try replication()

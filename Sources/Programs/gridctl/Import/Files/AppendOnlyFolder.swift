@@ -8,13 +8,13 @@ import GridCommandLine
 
 /// Finds the files of an append-only folder, each of which may have been compressed to a name with `.gz`.
 ///
-/// Memory safety: every path is lent for one call, and a directory entry is copied before the next is read.
+/// Memory safety: no call keeps the pointer to a path, and a directory entry is copied before the next is read.
 enum AppendOnlyFolder {
     private static let maximumManifestByteCount = 128 << 10
 
     /// Opens the files of a folder or a manifest; `nil` if the path names a file that stands alone.
     ///
-    /// All are opened at once, so that a server can go on to rewrite them.
+    /// All are opened at once, so that they stay readable if a running server rewrites and deletes them.
     static func files(at path: String) throws(CommandProblem) -> [InputFile]? {
         guard path != "-" else { return nil }
         if let inside = manifests(in: path) {
@@ -28,7 +28,7 @@ enum AppendOnlyFolder {
         }
         if isManifest(path) { return try files(listedIn: path) }
         let (folder, name) = split(path)
-        // Such as `appendonly.aof.2.base.rdb`. A base that Redis 6 wrote keeps its plain name, and only a manifest tells.
+        // A part is named like `appendonly.aof.2.base.rdb`. A base that Redis 6 wrote keeps its plain name, so check the manifests too.
         let words = uncompressed(name).split(separator: ".").suffix(3).map(String.init)
         let isNamedAsPart = words.count == 3 && Int(words[0]) != nil && ["base", "incr"].contains(words[1])
         for manifest in manifests(in: folder.isEmpty ? "." : folder) ?? [] {
@@ -79,7 +79,7 @@ enum AppendOnlyFolder {
         defer { unsafe closedir(directory) }
         var paths: [String] = []
         while let entry = unsafe readdir(directory) {
-            // The entry may be shorter than its type.
+            // Read the name through a pointer, because the entry may be allocated shorter than `dirent`.
             let start = unsafe UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
             let name = unsafe String(cString: start.assumingMemoryBound(to: CChar.self))
             // A server writes a new manifest under a temporary name first.
@@ -98,7 +98,7 @@ enum AppendOnlyFolder {
         name.hasSuffix(".gz") ? String(name.dropLast(3)) : name
     }
 
-    /// The folder is empty or ends with a slash.
+    /// Splits a path into its folder, which is empty or ends with a slash, and its file name.
     private static func split(_ path: String) -> (folder: String, name: String) {
         let start = path.lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex
         return (String(path[..<start]), String(path[start...]))

@@ -41,7 +41,7 @@ struct AppendOnlyManifest {
         }
     }
 
-    /// A word with spaces or other than ASCII is in double quotes, with backslash escapes; `nil` if those are wrong.
+    /// Splits a line into words, which may be in double quotes with backslash escapes; `nil` if a quote is not closed.
     private static func words(of line: ArraySlice<UInt8>) -> [String]? {
         var (rest, words, word, isQuoted) = (line, [[UInt8]](), [UInt8](), false)
         while let byte = rest.popFirst() {

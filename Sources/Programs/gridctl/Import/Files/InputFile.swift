@@ -10,11 +10,11 @@ import GridRDB
 
 /// One file or pipe of an import, plain or in gzip.
 ///
-/// Memory safety: every pointer is lent for the call to which it is handed.
+/// Memory safety: no call keeps a pointer that is passed to it, and the string from `strerror` is copied at once.
 final class InputFile {
     /// For messages.
     let name: String
-    /// On disk; `nil` for a pipe, which can be read only once.
+    /// The size on disk; `nil` for a pipe, which can be read only once.
     let byteCount: Int?
     private let input: GzipInput
     /// The first chunk, once it has been looked at and until it is read.
@@ -50,7 +50,7 @@ final class InputFile {
         return chunk
     }
 
-    /// - Precondition: it is no pipe.
+    /// - Precondition: the file is not a pipe.
     func rewind() {
         pending = nil
         input.rewind()
@@ -66,7 +66,7 @@ final class InputFile {
         LoggedCommandReader(byteCount: contentByteCount, nextChunk: nextChunk)
     }
 
-    /// Gives a problem of the format its file and remedy.
+    /// Runs `step`, and adds the file name and a remedy to a format error that it throws.
     func explained<Value>(_ step: () throws(RDBProblem) -> Value) throws(CommandProblem) -> Value {
         do throws(RDBProblem) {
             return try step()

@@ -8,13 +8,13 @@ import GridRuntime
 /// The commands are not sent to the target: it would show old values meanwhile, expire keys that a later command keeps alive, and
 /// apply `FLUSHALL` or `RENAME` to keys of its own. As in a server that loads, nothing expires before the last command.
 struct AppendOnlyReplay {
-    /// A value may exceed `--max-value-size` up to this on its way, and still be imported if it ends within that.
+    /// During the replay a value may grow to this size even above `--max-value-size`, since it may shrink to within the limit again.
     private static let minimumValueByteCount = 64 << 20
 
     /// Whether the files have anything besides dumps.
     private(set) var hasCommands = false
     private let keys: ReplayedKeys
-    /// What relative TTLs count from; servers log absolute ones.
+    /// The base time for relative TTLs, which are rare because servers log absolute ones.
     private let now = SystemClock().wall.milliseconds
     private var database: UInt64 = 0
     /// The commands since `MULTI`, which count only with their `EXEC`.

@@ -60,7 +60,7 @@ enum HashReplay {
         }
     }
 
-    /// Its conditions hold for all fields or for none, and have held if it is in the log.
+    /// Replays `HSETEX`, ignoring its conditions: they apply to all fields at once, and were met or it would not be in the log.
     private static func setWithExpiry(_ call: LoggedCall) throws(CommandProblem) {
         let (fields, options) = try layout(of: call, from: 2, width: 2)
         var (expiry, keepsExpiry) = (UInt64?.none, false)

@@ -10,7 +10,7 @@ enum KeyReplay {
         case "expire", "pexpire", "expireat", "pexpireat":
             let (entry, expiry) = (try call.entry(1), try call.expiry(2, in: unit(of: call.name)))
             let conditions = call.rest(from: 3).map(LoggedCall.word)
-            // The TTL of a value that is not at hand may be unknown, too.
+            // If the value is omitted or unknown, its TTL may be unknown too, so skip the conditions.
             if entry.exists,
                 !entry.isTaken || conditions.allSatisfy({ permits($0, entry.expiry, becoming: expiry) })
             {
@@ -40,7 +40,7 @@ enum KeyReplay {
         return true
     }
 
-    /// The option of `SET` that has the unit of a command such as `pexpireat`.
+    /// The `SET` option with the same time unit as a command, such as `pxat` for `pexpireat`.
     static func unit(of command: some StringProtocol) -> String {
         (command.hasPrefix("p") ? "px" : "ex") + (command.hasSuffix("at") ? "at" : "")
     }

@@ -58,7 +58,7 @@ enum ListReplay {
     }
 }
 
-/// An array with spare places in front, so that a change at either end costs what it touches.
+/// A list stored in an array with spare room in front, so that a push or pop at either end does not move the other elements.
 final class ReplayedList: ReplayedValue {
     private var items: [[UInt8]]
     private var head = 0

@@ -3,8 +3,8 @@ import GridRDB
 
 /// One command of an append-only file, with the keys that it applies to.
 ///
-/// A server logs only commands that changed something, and logs those whose effect depends on chance, time or waiting in a form
-/// that does not: `SPOP` as `SREM`, `INCRBYFLOAT` as `SET`, `BLPOP` as `LPOP`, a script as its effects. So few commands occur.
+/// A server logs only commands that changed something, and logs those that depend on chance, time or blocking in a deterministic form:
+/// `SPOP` as `SREM`, `INCRBYFLOAT` as `SET`, `BLPOP` as `LPOP`, a script as its effects. So only a limited set of commands occurs.
 struct LoggedCall {
     static let remedy = "load the files in Redis or Valkey, and import from that server"
 
@@ -20,7 +20,7 @@ struct LoggedCall {
     ]
     private static let maximumDatabaseCount = 1 << 20
 
-    /// In lower case.
+    /// The command's name, in lower case.
     let name: String
     let keys: ReplayedKeys
     let database: UInt64
@@ -119,7 +119,7 @@ struct LoggedCall {
         return UInt64(number)
     }
 
-    /// The digits of the number in `digits`, or of 0, plus `amount`.
+    /// Adds `amount` to the decimal number in `digits`, or to 0 if that is `nil`, and returns the sum's digits.
     func sum(_ digits: [UInt8]?, _ amount: Int) throws(CommandProblem) -> [UInt8] {
         let (sum, overflows) = try integer(in: digits ?? [UInt8(ascii: "0")]).addingReportingOverflow(amount)
         guard !overflows else { throw invalid }
@@ -147,7 +147,7 @@ struct LoggedCall {
         try keys.entry(try self[index], in: database)
     }
 
-    /// The value of a key, or an empty one that is not stored; `nil` if the value is not at hand.
+    /// The value of a key, or an unstored empty value if the key is absent; `nil` if the value is omitted or unknown.
     func read<Value: ReplayedValue>(_ type: Value.Type, at index: Int) throws(CommandProblem) -> Value? {
         switch try entry(index).state {
         case .absent: return Value()
@@ -158,7 +158,7 @@ struct LoggedCall {
         }
     }
 
-    /// The value of a key, which is created if need be; `nil` if it is not at hand, and then neither is the result.
+    /// The value of a key for editing, created if absent; `nil` if it is omitted or unknown, in which case so is the result.
     func edit<Value: ReplayedValue>(_ type: Value.Type, at index: Int = 1) throws(CommandProblem) -> Value? {
         let entry = try entry(index)
         if let value = try read(type, at: index) {

@@ -39,9 +39,9 @@ final class ReplayedEntry {
 
     var exists: Bool { if case .absent = state { false } else { true } }
 
-    /// Whether a command that needs an absent key leaves this one alone.
+    /// Whether the key certainly exists, so that a command that needs an absent key leaves it alone.
     ///
-    /// A value that is not kept may have become empty, and the command is in the log because it took effect.
+    /// An omitted or unknown value does not count: it may have become empty, and the command is in the log because it took effect.
     var isTaken: Bool { if case .value = state { true } else { false } }
 
     /// About how much memory the value takes.

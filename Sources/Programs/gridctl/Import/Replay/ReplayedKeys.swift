@@ -3,8 +3,8 @@ import GridRDB
 
 /// All keys of a replay: those in use in memory, and the others in a ``ScratchTable``.
 ///
-/// Each time the cache has grown by a step, the keys that were not used during that step are written out. So memory follows the
-/// large values that are in use, not the number of keys.
+/// Each time the cache has grown by a step, the keys that were not used during that step are written out. So memory use depends
+/// on the large values that are in use, not on the number of keys.
 final class ReplayedKeys {
     private final class Slot {
         let entry = ReplayedEntry()
@@ -18,7 +18,7 @@ final class ReplayedKeys {
     let limits: RDBLimits
     private let table: ScratchTable
     private var cache: [ScratchTable.Name: Slot] = [:]
-    /// Of the current command.
+    /// The cache slots that the current command has used.
     private var used: [Slot] = []
     private var weight = 0
     private var weightAfterEviction = 0

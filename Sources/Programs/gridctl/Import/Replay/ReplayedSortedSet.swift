@@ -9,7 +9,7 @@ final class ReplayedSortedSet: ReplayedValue {
 
     private(set) var scores: [[UInt8]: Double] = [:]
     private(set) var byteCount = 0
-    /// None is empty.
+    /// The items in order, split into pages of which none is empty.
     private var pages: [[Item]] = []
 
     init(_ items: [Item]) { for item in items { put(item) } }

@@ -4,9 +4,9 @@ import GridRDB
 protocol ReplayedValue: AnyObject {
     /// An empty value.
     init()
-    /// A string counts as one.
+    /// The number of elements; 1 for a string.
     var elementCount: Int { get }
-    /// Of the string, or of all elements.
+    /// The size of the string, or of all elements together.
     var byteCount: Int { get }
     var content: RedisValue { get }
 }

@@ -6,12 +6,12 @@ import GridCommandLine
     import Darwin
 #endif
 
-/// A hash table with separate chaining in a temporary file, which has no name and goes with the process.
+/// A hash table with separate chaining in an unlinked temporary file, which disappears when the process exits.
 ///
 /// The file begins with the offset of the newest record of each bucket, and is sparse there. A record is a ``Header``, a key and
 /// room for a value. A value that outgrows its room moves to a new record with twice as much.
 ///
-/// Memory safety: every buffer is lent for one call with its length, and a header consists of integers only.
+/// Memory safety: every buffer is passed with its length and used for one call only, and a header consists of integers only.
 final class ScratchTable {
     struct Name: Hashable {
         /// Separates keys that are visited or forgotten together.
@@ -41,7 +41,7 @@ final class ScratchTable {
     private var spaces: [Int: (newest: Int, keyCount: Int)] = [:]
 
     init() throws(CommandProblem) {
-        // The usual folder for temporary files is often in memory.
+        // Default to `/var/tmp`, because the usual temporary folder is often in memory.
         let folder =
             unsafe getenv("TMPDIR").map { unsafe String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
             ?? "/var/tmp"
