@@ -24,7 +24,7 @@ extension EventLoop {
     }
 
     private func runLastJobs() {
-        // A connection that goes on may begin requests, which are then sent in the same iteration.
+        // Two rounds, because a connection that resumes may begin requests, which should be sent in the same iteration.
         for _ in 0..<2 where !lastJobs.isEmpty {
             swap(&lastJobs, &runningLastJobs)
             for job in runningLastJobs { job.run() }
@@ -36,7 +36,7 @@ extension EventLoop {
         swap(&dueStreams, &flushingStreams)
         for stream in flushingStreams { stream.endIteration() }
         flushingStreams.removeAll(keepingCapacity: true)
-        // Callbacks that just ran may have written again. The loop would wait before it came back to them.
+        // The callbacks may have written again, and without a wake-up the loop would block before it sent that output.
         if !dueStreams.isEmpty || !lastJobs.isEmpty, !isStopping { sendWakeUp() }
     }
 }

@@ -22,7 +22,7 @@ extension EventLoop {
             unsafe OwnedHandle<EventLoop>.owner(of: handle)?.runJobs()
         }
         wakeUp.open(for: self)
-        // Neither of the two can fail.
+        // Initialising and starting the prepare and check handles cannot fail.
         _ = unsafe uv_prepare_init(memory, beforeWaiting.memory(as: uv_prepare_t.self))
         _ = unsafe uv_prepare_start(beforeWaiting.memory(as: uv_prepare_t.self)) { handle in
             unsafe OwnedHandle<EventLoop>.owner(of: handle)?.endIteration()
@@ -35,7 +35,7 @@ extension EventLoop {
         afterWaiting.open(for: self)
         jobs.withLock { queue in
             queue.isOpen = true
-            // For jobs, or an order to stop, that came before.
+            // Jobs or a stop request may have arrived before the loop was open.
             sendWakeUp()
         }
     }
@@ -57,9 +57,9 @@ extension EventLoop {
         throw SocketError(code)
     }
 
-    /// The thread: serves until `stop()`, then closes what is left.
+    /// The body of the thread: runs the loop until `stop()`, then closes the remaining handles.
     private func run() {
-        // The name is lent as a C string for the call.
+        // Safe because the function copies the name.
         unsafe cgrid_thread_set_name(name)
         cgrid_thread_block_broken_pipe_signal()
         if runsPromptly { cgrid_thread_run_promptly() }
@@ -68,7 +68,7 @@ extension EventLoop {
         close()
     }
 
-    /// Closes every handle and the loop, and gives the ownership up.
+    /// Closes every handle and the loop, and clears `owner`.
     private func close() {
         // A callback of a closing object cannot open another one, so the second round finds nothing; the bound
         // turns a mistake into a message instead of an endless loop.
@@ -87,7 +87,7 @@ extension EventLoop {
     private func closeHandles() {
         isStopping = true
         jobs.withLock { queue in queue.isOpen = false }
-        // Some of these have no handle any more.
+        // Some of these streams no longer have a handle, so `uv_walk` would miss them.
         swap(&dueStreams, &flushingStreams)
         for stream in flushingStreams { stream.loopStops() }
         flushingStreams = []

@@ -7,9 +7,9 @@ extension EventLoop {
         var timer: LoopTimer?
     }
 
-    /// Calls `body` once, after `delay` or when the loop stops, and tells it whether the whole time has passed; from any thread.
+    /// Calls `body` once, with `true` after `delay` or with `false` if the loop stops first; from any thread.
     ///
-    /// - Returns: what cancels the call, unless that is under way.
+    /// - Returns: a closure that cancels the call, unless the call has already begun.
     package func schedule(after delay: Duration, _ body: @escaping @Sendable (Bool) -> Void)
         -> @Sendable () -> Void
     {

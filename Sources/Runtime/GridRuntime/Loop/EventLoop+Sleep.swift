@@ -1,12 +1,11 @@
 private import GridDeterminism
 
 extension EventLoop {
-    /// Suspends the calling task for so long, or until it is cancelled or the loop stops.
+    /// Suspends the calling task for `duration`, or until it is cancelled or the loop stops.
     ///
-    /// This is for what a program does again and again for as long as it runs. `Task.sleep` tends to end at the same moment as the
-    /// timer by which libdispatch inspects its threads each second. It opens a file for each thread if a task waits just then, and
-    /// ends the process when it cannot (`_dispatch_workq_count_runnable_workers` in swift-corelibs-libdispatch); a server has to
-    /// outlive a lack of descriptors.
+    /// Use it instead of `Task.sleep` for periodic work, because a server must survive running out of descriptors. `Task.sleep` tends to
+    /// end just as libdispatch inspects its threads, once a second. If a task is waiting then, libdispatch opens a file for each thread,
+    /// and aborts the process if it cannot (`_dispatch_workq_count_runnable_workers` in swift-corelibs-libdispatch).
     ///
     /// - Returns: whether the whole time has passed.
     package func sleep(for duration: Duration) async -> Bool {

@@ -24,7 +24,7 @@ internal import Synchronization
     // the thread exists, and other threads use it under the lock of `jobs`, which the thread also takes
     // to forbid that before closing it. All else is confined to the thread, as `assertCurrent` checks.
 
-    /// A bare closure would gain a wrapper on its way into an array.
+    /// Wraps a closure, because a bare closure would be wrapped in a reabstraction thunk when it is stored in an array.
     struct LastJob {
         let run: () -> Void
     }
@@ -45,8 +45,9 @@ internal import Synchronization
     let owner = Atomic<UInt>(0)
 
     let memory: UnsafeMutablePointer<uv_loop_t>
-    /// Not libuv's own wake-up: its loop spins until the waking thread has left `uv_async_send`, and that thread has often just been
-    /// preempted by the loop.
+    /// Wakes the loop from other threads, in place of libuv's async handle.
+    ///
+    /// That handle makes the loop spin until the waking thread has left `uv_async_send`, and the loop has often just preempted that thread.
     var wake = cgrid_wake()
     let wakeUp = OwnedHandle<EventLoop>(UV_POLL)
 
@@ -54,40 +55,39 @@ internal import Synchronization
     let beforeWaiting = OwnedHandle<EventLoop>(UV_PREPARE)
     let afterWaiting = OwnedHandle<EventLoop>(UV_CHECK)
     var running: [Job] = []
-    // What every iteration uses goes without checks for overlapping access: nothing is called while it is being changed.
+    // The properties used in every iteration skip exclusivity checks; that is safe because nothing is called while one is being changed.
     @safe @exclusivity(unchecked) private var cachedNow: Instant?
     /// When the clock was first read since the last iteration end.
     @safe @exclusivity(unchecked) private var busySince: Instant?
     private let stalls = StallGauge()
     private let clock = SystemClock()
     var isStopping = false
-    /// The streams with something to do at the end of the iteration, and those whose turn it is.
+    /// The streams that have work at the end of the iteration, and those that are being flushed now.
     @safe @exclusivity(unchecked) var dueStreams: [any LoopStream] = []
     @safe @exclusivity(unchecked) var flushingStreams: [any LoopStream] = []
-    /// What runs at the end of the iteration, before the streams send.
+    /// The jobs that run at the end of the iteration, before the streams send.
     @safe @exclusivity(unchecked) var lastJobs: [LastJob] = []
     @safe @exclusivity(unchecked) var runningLastJobs: [LastJob] = []
-    /// Where all streams of the loop receive: one buffer, lent to `onRead` during the call.
+    /// The receive buffer that all streams of the loop share; `onRead` may use it only during the call.
     let readBuffer: UnsafeMutableRawBufferPointer
-    /// Where encrypted streams of the loop decrypt what is in the other buffer; made for the first of them.
+    /// The buffer into which encrypted streams decrypt `readBuffer`; allocated on first use.
     private var plaintextMemory: UnsafeMutableRawBufferPointer?
     /// Output buffers that wait for their next use.
     @safe @exclusivity(unchecked) package var outputBuffers = OutputBufferPool()
-    /// It may be replaced before the loop is started.
+    /// Divides the loop's time among its clients; it may be replaced before the loop is started.
     @safe @exclusivity(unchecked) package var ration = ClientRation(within: nil)
 
     /// The size of the buffer that all streams of a loop receive into.
     package static let readBufferByteCount = 64 * 1024
 
-    /// Room for everything that was received, and for a record of which a part had come before.
+    /// Room for a full read, plus a TLS record that was partly received before.
     private static let plaintextBufferByteCount = readBufferByteCount + 2 * TLSSession.maximumRecordByteCount
 
     /// Makes a loop that has yet to be started.
     ///
     /// - Parameters:
-    ///   - name: what its thread is called.
-    ///   - runsPromptly: whether the loop does little and is to do it at once, even if all processors are busy, as far as the system
-    ///     permits it.
+    ///   - name: the name of its thread.
+    ///   - runsPromptly: whether the thread takes the highest scheduling priority permitted; for a loop with little but urgent work.
     package init(name: String, runsPromptly: Bool = false) {
         self.name = name
         self.runsPromptly = runsPromptly
@@ -96,7 +96,7 @@ internal import Synchronization
     }
 
     deinit {
-        // A started loop holds itself until it has ended, so libuv no longer knows of this memory.
+        // Safe because a started loop retains itself until it has ended, so libuv no longer refers to this memory.
         unsafe memory.deallocate()
         unsafe readBuffer.deallocate()
         unsafe plaintextMemory?.deallocate()
@@ -127,13 +127,13 @@ internal import Synchronization
         jobs.withLock { queue in
             guard queue.isAccepting else { return false }
             queue.waiting.append(job)
-            // While jobs wait, the loop has been woken already.
+            // If other jobs are waiting, the loop has already been woken.
             if queue.waiting.count == 1, queue.isOpen { sendWakeUp() }
             return true
         }
     }
 
-    /// Does something that takes long on a loop that runs promptly: meanwhile the thread shares the processors like any other.
+    /// Runs slow work at normal scheduling priority, even if the loop's thread has a raised priority.
     package func withoutHurry<Result>(_ body: () -> Result) -> Result {
         assertCurrent()
         guard runsPromptly else { return body() }
@@ -163,8 +163,8 @@ internal import Synchronization
 
     /// Closes everything the loop serves, and returns when its thread has ended.
     ///
-    /// Jobs that were accepted run before. Streams that are still open report ``SocketError/loopStopped``; timers,
-    /// listeners and signal watchers go silently. Repeated calls do nothing.
+    /// Accepted jobs run first. Streams that are still open report ``SocketError/loopStopped``; timers, listeners and signal watchers close
+    /// silently. Repeated calls do nothing.
     ///
     /// - Precondition: the caller is not the loop's own thread.
     package func stop() {
@@ -193,7 +193,7 @@ internal import Synchronization
         return now
     }
 
-    /// Memory for what one stream decrypts, lent to `onRead` during the call.
+    /// The shared buffer for decrypted input; `onRead` may use it only during the call.
     var plaintextBuffer: UnsafeMutableRawBufferPointer {
         // Allocated once, and freed with the loop.
         if let memory = unsafe plaintextMemory { return unsafe memory }
@@ -203,22 +203,22 @@ internal import Synchronization
         return unsafe memory
     }
 
-    /// Has ``now`` read the clock at its next use.
+    /// Makes ``now`` read the clock at its next use.
     func readClockAgain() {
         cachedNow = nil
     }
 
-    /// The loop may wait now.
+    /// Finishes the accounting of an iteration, before the loop may block.
     func endWork() {
         ration.endIteration()
         readClockAgain()
         if let start = busySince.take() { stalls.noteIteration(from: start, to: clock.monotonic) }
     }
 
-    /// Lends memory that all connections of the loop receive into, for as long as `body` runs.
+    /// Calls `body` with the loop's shared receive buffer, which `body` must not keep.
     package func withReadBuffer<Result>(_ body: (UnsafeMutableRawBufferPointer) -> Result) -> Result {
         assertCurrent()
-        // Callbacks of the loop run one after the other, so nobody else uses it.
+        // Safe because the loop's callbacks run one at a time, so no other code is using the buffer.
         return unsafe body(readBuffer)
     }
 
@@ -227,13 +227,13 @@ internal import Synchronization
         assert(isCurrent, "used outside the thread of loop \(name)")
     }
 
-    /// Runs `job` at the end of this iteration; what it writes is sent with everything else.
+    /// Runs `job` at the end of this iteration, before the streams send their output.
     package func runAtIterationEnd(_ job: @escaping () -> Void) {
         assertCurrent()
         lastJobs.append(LastJob(run: job))
     }
 
-    /// Has `stream` called at the end of this iteration.
+    /// Schedules a call of the stream's `endIteration()` for the end of this iteration.
     package func flushAtIterationEnd(_ stream: some LoopStream) {
         dueStreams.append(stream)
     }

@@ -15,7 +15,7 @@ package final class EventLoopGroup: Sendable {
         ContainerLimits.ofProcess.threadCount(onCores: Int(cgrid_thread_core_count()))
     }
 
-    /// Makes loops that are named after the group, with a number behind.
+    /// Makes `count` loops, named `name-0`, `name-1` and so on.
     ///
     /// - Precondition: `count` is positive.
     package init(count: Int = coreCount, name: String) {
@@ -27,7 +27,7 @@ package final class EventLoopGroup: Sendable {
 
     package subscript(index: Int) -> EventLoop { loops[index] }
 
-    /// The loop whose turn it is; callers on any thread get each loop equally often.
+    /// The next loop in round-robin order; from any thread.
     package func next() -> EventLoop {
         let (turn, _) = turn.wrappingAdd(1, ordering: .relaxed)
         return loops[Int(turn % UInt(loops.count))]

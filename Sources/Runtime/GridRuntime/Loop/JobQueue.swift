@@ -1,7 +1,7 @@
 /// A piece of work for a loop.
 typealias Job = @Sendable () -> Void
 
-/// What other threads want from a loop.
+/// The jobs that have been submitted to a loop and have not run yet.
 struct JobQueue {
     var waiting: [Job] = []
     /// Whether jobs are still taken; false from `stop()` on.

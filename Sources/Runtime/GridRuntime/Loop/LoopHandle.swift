@@ -23,11 +23,11 @@ internal import CUV
     }
 
     deinit {
-        // Nothing else refers to the memory: it was never opened, or its close callback has run.
+        // Safe because libuv does not refer to the memory: the handle was never opened, or its close callback has run.
         unsafe UnsafeMutableRawPointer(base).deallocate()
     }
 
-    /// The handle as its own type, which must be the one of the initialiser.
+    /// The handle as its concrete libuv type, which must match the type passed to the initialiser.
     final func memory<Handle>(as type: Handle.Type) -> UnsafeMutablePointer<Handle> {
         unsafe UnsafeMutableRawPointer(base).assumingMemoryBound(to: type)
     }
@@ -52,10 +52,10 @@ internal import CUV
         detachOwner()
     }
 
-    /// The handle is closing: its owner is told nothing more.
+    /// Called when the handle closes, after which its owner must get no more callbacks.
     func detachOwner() {}
 
-    /// The loop is shutting down: the owner gives the handle up.
+    /// Called when the loop shuts down; the owner must close the handle.
     func loopStops() {}
 
     /// The object behind a pointer that libuv passed to a callback; `nil` when it was never opened.
@@ -66,7 +66,7 @@ internal import CUV
     }
 }
 
-/// What owns a handle and is told when its loop goes away.
+/// The owner of a handle, which is notified when its loop stops.
 protocol LoopHandleOwner: AnyObject {
     /// Closes the handle; called once, on the loop's thread.
     func loopStops()

@@ -39,19 +39,19 @@ package import GridDeterminism
     package func arm(at deadline: Instant) {
         loop.assertCurrent()
         guard !isClosed else { return }
-        // libuv adds the delay to its own idea of the time, which is the same clock in whole milliseconds. Taking
-        // the difference to exactly that idea makes the deadline absolute.
+        // libuv adds the delay to its cached time, which is the same clock in whole milliseconds. Computing the delay from that cached time
+        // makes the deadline absolute.
         let dueMilliseconds =
             deadline.nanoseconds / 1_000_000 + (deadline.nanoseconds % 1_000_000 > 0 ? 1 : 0)
         let loopMilliseconds = unsafe uv_now(loop.pointer)
-        // Without a delay, libuv 1.44 calls a timer that arms itself over and over, and nothing else ever again.
+        // The delay is at least 1, because with 0, libuv 1.44 runs a timer that rearms itself forever and starves everything else.
         let delay = dueMilliseconds > loopMilliseconds ? dueMilliseconds - loopMilliseconds : 1
         // Fails only for a closing handle or without a callback.
         _ = unsafe uv_timer_start(
             timer,
             { handle in
                 guard let timer = unsafe OwnedHandle<LoopTimer>.owner(of: handle) else { return }
-                // Whoever is called asks the loop what time it is, and must not hear one before the deadline.
+                // Discard the cached time, so that the callback never sees a `loop.now` before the deadline.
                 timer.loop.readClockAgain()
                 timer.onFire?()
             }, delay, 0)

@@ -2,13 +2,13 @@ private import CUV
 
 /// A signal by which an operator controls a program.
 package enum ControlSignal: Hashable, Sendable, CaseIterable {
-    /// SIGTERM: end in good order.
+    /// SIGTERM: shut down gracefully.
     case terminate
     /// SIGINT: the interrupt key was pressed.
     case interrupt
     /// SIGHUP: read the configuration again.
     case hangUp
-    /// SIGUSR2: end in order to be started again.
+    /// SIGUSR2: shut down for a restart.
     case restart
 
     package var number: Int32 {
@@ -60,7 +60,7 @@ package enum ControlSignal: Hashable, Sendable, CaseIterable {
         }
     }
 
-    /// Gives the signals back.
+    /// Stops watching the signals.
     package func close() {
         loop.assertCurrent()
         onSignal = nil
@@ -77,7 +77,7 @@ package enum ControlSignal: Hashable, Sendable, CaseIterable {
         }
         handle.open(for: self)
         handles.append(handle)
-        // The handle stays in memory until it is closed, and names its watcher as long as that lives.
+        // Safe because the handle stays allocated until it is closed, and retains its watcher until then.
         let status = unsafe uv_signal_start(
             handle.memory(as: uv_signal_t.self),
             { handle, number in

@@ -1,16 +1,16 @@
 import GridCollections
 import GridDeterminism
 
-/// The longest time lately for which the thread of a loop did not return to its sockets and timers.
+/// Tracks the longest recent time for which the thread of a loop did not return to its sockets and timers.
 final class StallGauge: Sendable {
     private struct Period: Sendable {
         var endsAt = Instant.zero
         var longest = Duration.zero
     }
 
-    /// A stall is reported for one or two of these.
+    /// A stall is reported for one to two periods of this length.
     private static let periodLength = Duration.seconds(60)
-    /// Shorter iterations are the rule, and take no lock.
+    /// Shorter iterations are normal, and are ignored without taking the lock.
     private static let shortestNanoseconds: UInt64 = 250_000
 
     private let periods = Locked((former: Period(), latest: Period()))

@@ -2,7 +2,7 @@ package import GridIdentity
 
 /// Where a connection comes from: a network, and a machine in it.
 ///
-/// Whoever has one IPv6 address can usually take all others that begin with the same 64 bits.
+/// A host with one IPv6 address can usually use every address in the same /64 network.
 package struct AddressOrigin: Hashable, Sendable {
     /// The first half of an IPv6 address; all of an IPv4 address.
     package let network: UInt64
@@ -13,7 +13,7 @@ package struct AddressOrigin: Hashable, Sendable {
     package init?(_ address: NodeAddress) {
         guard let bytes = SocketAddress(literal: address)?.bytes else { return nil }
         func number(_ range: Range<Int>) -> UInt64 { bytes[range].reduce(0) { $0 << 8 | UInt64($1) } }
-        // Both families begin with their own number and the port; in IPv6 a label comes before the address.
+        // Both layouts begin with the family and the port; in IPv6, the flow label precedes the address.
         let isVersion4 = bytes.count == 16
         network = isVersion4 ? number(4..<8) : number(8..<16)
         machine = isVersion4 ? 0 : number(16..<24)

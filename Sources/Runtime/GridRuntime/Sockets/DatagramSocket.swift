@@ -4,41 +4,41 @@ package import GridIdentity
 
 /// A UDP socket, which any thread may use; it is closed when its last reference goes.
 package final class DatagramSocket: Sendable {
-    /// What was received at once: datagrams of one sender.
+    /// The result of one receive call: one or more datagrams from the same sender.
     package struct Arrival {
         package let byteCount: Int
-        /// How long each is, but for the last, which may be shorter.
+        /// The size of each datagram except the last, which may be shorter.
         package let segmentByteCount: Int
         package let remote: SocketAddress?
-        /// The address at which the sender reached this socket; `nil` when it has a peer.
+        /// The local address to which the datagrams were sent; `nil` for a connected socket.
         package let local: SocketAddress?
 
-        /// Lends each of the datagrams; `memory` is what they were received into.
+        /// Calls `body` with each datagram; `memory` is the buffer that they were received into.
         package func forEachDatagram(
             in memory: UnsafeMutableRawBufferPointer, _ body: (Span<UInt8>) -> Void
         ) {
             for start in stride(from: 0, to: byteCount, by: max(1, segmentByteCount)) {
                 let end = min(start + segmentByteCount, byteCount)
-                // That many bytes were received.
+                // Safe because the first `byteCount` bytes of `memory` were received.
                 let datagram = unsafe UnsafeRawBufferPointer(rebasing: memory[start..<end])
                 unsafe body(datagram.assumingMemoryBound(to: UInt8.self).span)
             }
         }
     }
 
-    /// What became of output.
+    /// The result of a send.
     package enum Delivery: Hashable, Sendable {
         case sent
-        /// There is no room at the moment.
+        /// The socket's send buffer is full.
         case blocked
-        /// No way leads to the peer at the moment, or a firewall is in it.
+        /// The datagrams were dropped, for example for lack of a route or by a firewall.
         case lost
         case failed(SocketError)
     }
 
     /// For ``SocketWatch``; it is valid as long as this object.
     package let descriptor: Int32
-    /// Where strangers reach the socket; `nil` when it has a peer, all of whose datagrams come the same way.
+    /// The address of a listening socket; `nil` for a connected socket, whose datagrams all arrive at the same address.
     private let openAddress: SocketAddress?
 
     private init(owning descriptor: Int32, openAt address: SocketAddress?) {
@@ -48,14 +48,14 @@ package final class DatagramSocket: Sendable {
 
     deinit { cgrid_descriptor_close(descriptor) }
 
-    /// Claims a port for strangers, whose own sockets share it.
+    /// Binds a listening port, which the sockets of the accepted connections then share.
     ///
     /// - Throws: ``SocketError`` when another process has the port, or the system refuses.
     package static func listening(at address: NodeAddress) throws(SocketError) -> DatagramSocket {
         var refusal = SocketError.cannotResolve(host: address.host)
         for candidate in try SocketAddress.resolveWaiting(address) {
             do throws(SocketError) {
-                // Nobody else can have a port that is not shared.
+                // Binding without sharing first proves that no other socket has the port.
                 let claim = try open(at: candidate, isShared: false, hasPeer: false)
                 guard let claimed = claim.localAddress else { throw .closed }
                 _ = consume claim
@@ -71,7 +71,7 @@ package final class DatagramSocket: Sendable {
     ///
     /// - Parameters:
     ///   - remote: the peer.
-    ///   - local: the address of this side, for a stranger who has used it; otherwise the system picks one.
+    ///   - local: the local address that an inbound peer has sent to; with `nil`, the system picks one.
     /// - Returns: the socket.
     /// - Throws: ``SocketError`` when the system refuses.
     package static func connected(
@@ -80,7 +80,7 @@ package final class DatagramSocket: Sendable {
         guard let anywhere = remote.anyLocalAddress else { throw .closed }
         let socket = try open(at: local ?? anywhere, isShared: local != nil, hasPeer: true)
         let status = unsafe remote.withPointer { pointer, byteCount in
-            // The address is lent for the call.
+            // Safe because the call does not keep the pointer.
             unsafe cgrid_datagram_connect(socket.descriptor, pointer, socklen_t(byteCount))
         }
         if let code = SystemErrorCode(returned: status) {
@@ -92,7 +92,7 @@ package final class DatagramSocket: Sendable {
     /// The longest datagram that leaves this machine for `remote` in one packet; 0 if that is not known.
     package static func limit(to remote: SocketAddress) -> Int {
         unsafe remote.withPointer { pointer, byteCount in
-            // The address is lent for the call.
+            // Safe because the call does not keep the pointer.
             unsafe cgrid_datagram_limit(pointer, socklen_t(byteCount))
         }
     }
@@ -101,7 +101,7 @@ package final class DatagramSocket: Sendable {
         at address: SocketAddress, isShared: Bool, hasPeer: Bool
     ) throws(SocketError) -> DatagramSocket {
         let descriptor = unsafe address.withPointer { pointer, byteCount in
-            // As above.
+            // Safe because the call does not keep the pointer.
             unsafe cgrid_datagram_open(pointer, socklen_t(byteCount), isShared ? 1 : 0)
         }
         guard let code = SystemErrorCode(returned: descriptor) else {
@@ -113,14 +113,14 @@ package final class DatagramSocket: Sendable {
     /// The address that the socket is bound to.
     package var localAddress: SocketAddress? { SocketAddress(localEndOf: descriptor) }
 
-    /// Receives into `memory`; returns `nil` when nothing waits.
+    /// Receives into `memory`; returns `nil` if no datagram is waiting.
     ///
-    /// - Throws: ``SocketError``, for example when the peer's machine says that nobody listens there.
+    /// - Throws: ``SocketError``, for example when the peer's machine reports that the port is closed.
     package func receive(into memory: UnsafeMutableRawBufferPointer) throws(SocketError) -> Arrival? {
         var remote = sockaddr_storage()
         var local = openAddress?.storage ?? sockaddr_storage()
         var segmentByteCount = 0
-        // Both addresses have room for any family, and the memory is as large as it says.
+        // Safe because both addresses have room for any family, and the buffer is passed with its length.
         let count = unsafe cgrid_datagram_receive(
             descriptor, memory.baseAddress, memory.count, &segmentByteCount, &remote, &local)
         guard count >= 0 else {
@@ -145,13 +145,13 @@ package final class DatagramSocket: Sendable {
             // An address without a family leaves the source to the system.
             var source = local?.storage ?? sockaddr_storage()
             count = unsafe remote.withPointer { pointer, byteCount in
-                // The bytes and the addresses are lent for the call.
+                // Safe because the call keeps none of the pointers.
                 unsafe cgrid_datagram_send(
                     descriptor, bytes.baseAddress, bytes.count, segmentByteCount, pointer,
                     socklen_t(byteCount), &source)
             }
         } else {
-            // As above.
+            // Safe because the call does not keep the pointer.
             count = unsafe cgrid_datagram_send(
                 descriptor, bytes.baseAddress, bytes.count, segmentByteCount, nil, 0, nil)
         }

@@ -6,11 +6,11 @@
 
 /// Sends a datagram to another program on this machine.
 ///
-/// Memory safety: the address and the bytes are lent for the calls below, with their lengths.
+/// Memory safety: the system calls below get the address and the bytes with their lengths, and keep no pointer.
 package enum LocalDatagram {
-    /// Sends `text` to the socket at `path`; an `@` in front of it marks a name of Linux that is no file.
+    /// Sends `text` to the Unix socket at `path`; a leading `@` marks a name in Linux's abstract namespace.
     ///
-    /// - Returns: whether the system took it; somebody has to listen there.
+    /// - Returns: whether the system accepted the datagram, which requires a socket that is bound there.
     @discardableResult
     package static func send(_ text: String, to path: String) -> Bool {
         var address = sockaddr_un()
@@ -20,7 +20,7 @@ package enum LocalDatagram {
         if name[0] == UInt8(ascii: "@") { name[0] = 0 }
         unsafe withUnsafeMutableBytes(of: &address.sun_path) { unsafe $0.copyBytes(from: name) }
         guard let pathOffset = MemoryLayout<sockaddr_un>.offset(of: \.sun_path) else { return false }
-        // A path ends with a zero; a name that is no file ends where the address does.
+        // A path ends with a zero byte; an abstract name has no terminator.
         let length = socklen_t(pathOffset + name.count + (name[0] == 0 ? 0 : 1))
 
         #if canImport(Glibc)

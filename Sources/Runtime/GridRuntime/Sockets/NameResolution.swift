@@ -8,7 +8,7 @@ final class NameResolution: @unchecked Sendable {
 
     private let address: NodeAddress
     private let resolver: NameResolver
-    /// Never armed; it tells when the loop stops.
+    /// Never armed; it only reports when the loop stops.
     private let lifetime: LoopTimer
     private var ticket: UInt64 = 0
     private var completion: (([SocketAddress]) -> Void)?
@@ -36,7 +36,7 @@ final class NameResolution: @unchecked Sendable {
         return resolution
     }
 
-    /// Forgets the question; the completion is not called.
+    /// Cancels the lookup; the completion is not called.
     func cancel() {
         completion = nil
         lifetime.close()
@@ -51,8 +51,7 @@ final class NameResolution: @unchecked Sendable {
 }
 
 extension EventLoop {
-    /// Looks up where a host name leads to, without holding up the loop; `completion` gets numeric addresses, none when
-    /// the name is unknown.
+    /// Resolves a host name without blocking the loop; `completion` gets the numeric addresses, or none if the name is unknown.
     package func lookUp(_ address: NodeAddress, _ completion: @escaping ([NodeAddress]) -> Void) {
         let search = NameResolution.start(address, on: self) { addresses in
             completion(addresses.compactMap(\.nodeAddress))

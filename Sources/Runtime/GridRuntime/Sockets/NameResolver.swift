@@ -4,17 +4,17 @@ internal import GridIdentity
 
 /// Looks host names up on threads that no loop waits for.
 ///
-/// `getaddrinfo` blocks and cannot be cancelled. libuv runs two such calls at a time in a process, and a loop cannot end
-/// before its own have. Here each name has its own thread, and all who ask for it meanwhile share the answer.
+/// `getaddrinfo` blocks and cannot be cancelled. libuv runs only two such calls at a time in a process, and a loop cannot stop before its
+/// own calls have returned. Here each name has its own thread, and concurrent lookups of a name share the result.
 final class NameResolver: Sendable {
-    /// Somebody who waits for an answer.
+    /// A caller that waits for the result of a lookup.
     private struct Asker {
         let ticket: UInt64
         let answer: @Sendable ([SocketAddress]) -> Void
     }
 
     private struct State {
-        /// By the names that are being looked up or are queued.
+        /// The waiting callers, by the name that is being looked up or is queued.
         var askers: [NodeAddress: [Asker]] = [:]
         var queue: [NodeAddress] = []
         var threadCount = 0
@@ -34,7 +34,7 @@ final class NameResolver: Sendable {
         self.resolve = resolve
     }
 
-    /// Has `answer` called once, on any thread; returns a ticket for ``cancel(_:for:)``.
+    /// Looks up `address` and calls `answer` once, on any thread; returns a ticket for ``cancel(_:for:)``.
     func ask(for address: NodeAddress, _ answer: @escaping @Sendable ([SocketAddress]) -> Void) -> UInt64 {
         let (ticket, needsThread) = state.withLock { state in
             let isNew = state.askers[address] == nil
@@ -45,12 +45,12 @@ final class NameResolver: Sendable {
             if needsThread { state.threadCount += 1 }
             return (state.lastTicket, needsThread)
         }
-        // Without a thread the queued names fail, and their askers try again later.
+        // If no thread can be started, the queued lookups fail, and their callers retry later.
         if needsThread, !startThread() { work { _ in [] } }
         return ticket
     }
 
-    /// Withdraws a question; its answer may already be on its way.
+    /// Cancels a lookup; its `answer` may still be called if the result is already on its way.
     func cancel(_ ticket: UInt64, for address: NodeAddress) {
         state.withLock { state in
             state.askers[address]?.removeAll { $0.ticket == ticket }
@@ -72,7 +72,7 @@ final class NameResolver: Sendable {
                 let resolver = unsafe Unmanaged<NameResolver>.fromOpaque(context).takeRetainedValue()
                 resolver.work(resolver.resolve)
             }, context.toOpaque())
-        // Without a thread nobody has taken the reference over.
+        // If no thread was created, the reference has to be released here.
         if status == 0 { pthread_detach(thread) } else { unsafe context.release() }
         return status == 0
     }
@@ -86,7 +86,7 @@ final class NameResolver: Sendable {
         }
     }
 
-    /// The next name; after `nil` the caller no longer counts as a thread.
+    /// Dequeues the next name; if there is none, removes the calling thread from `threadCount` and returns `nil`.
     private func takeNext() -> NodeAddress? {
         state.withLock { state in
             guard state.queue.isEmpty else { return state.queue.removeFirst() }

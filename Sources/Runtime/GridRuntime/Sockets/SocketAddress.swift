@@ -22,7 +22,7 @@ package struct SocketAddress: Sendable {
     /// The bytes of the address as the system has them; equal ones mean the same address.
     package var bytes: [UInt8] {
         unsafe withPointer { address, byteCount in
-            // That many bytes belong to the address.
+            // Safe because `byteCount` is the size of the address.
             unsafe [UInt8](UnsafeRawBufferPointer(start: address, count: byteCount))
         }
     }
@@ -40,7 +40,7 @@ package struct SocketAddress: Sendable {
         }
     }
 
-    /// Has `fill` write an address, as `getsockname` does; `nil` when it fails.
+    /// Makes the address that `fill` writes, as `getsockname` does; `nil` when `fill` fails.
     private init?(filledBy fill: (UnsafeMutablePointer<sockaddr>, inout socklen_t) -> Int32) {
         var byteCount = socklen_t(MemoryLayout<sockaddr_storage>.size)
         let result = unsafe withUnsafeMutablePointer(to: &storage) { pointer in
@@ -49,13 +49,13 @@ package struct SocketAddress: Sendable {
         guard result == 0, Self.byteCount(ofFamily: Int32(storage.ss_family)) != nil else { return nil }
     }
 
-    /// Takes an address over; `nil` when it is not an IP address.
+    /// Wraps a system address; `nil` when it is not an IP address.
     init?(_ storage: sockaddr_storage) {
         guard Self.byteCount(ofFamily: Int32(storage.ss_family)) != nil else { return nil }
         self.storage = storage
     }
 
-    /// Any address and port of this machine, of the same family.
+    /// The wildcard address of the same family, with port 0.
     var anyLocalAddress: SocketAddress? {
         var any = sockaddr_storage()
         any.ss_family = storage.ss_family
@@ -72,7 +72,7 @@ package struct SocketAddress: Sendable {
         unsafe self.init(filledBy: { unsafe getpeername(descriptor, $0, &$1) })
     }
 
-    /// Lends the address to a call of the operating system.
+    /// Calls `body` with a pointer for a system call, which is valid only during the call.
     func withPointer<Result>(_ body: (_ address: UnsafePointer<sockaddr>, _ byteCount: Int) -> Result)
         -> Result
     {
@@ -88,7 +88,7 @@ package struct SocketAddress: Sendable {
     package var nodeAddress: NodeAddress? {
         var text = [CChar](repeating: 0, count: 64)
         let result = unsafe withPointer { address, _ in
-            // 64 bytes hold any address in text form, and libuv never writes more than it is told.
+            // Safe because 64 bytes hold any address in text form, and libuv respects the length.
             unsafe text.withUnsafeMutableBufferPointer { buffer in
                 unsafe uv_ip_name(address, buffer.baseAddress, buffer.count)
             }
@@ -118,9 +118,9 @@ package struct SocketAddress: Sendable {
 }
 
 extension SocketAddress {
-    /// What to ask a resolver for: addresses of either family for TCP.
+    /// The hints for `getaddrinfo`: addresses of either family, for TCP.
     static var resolverHints: addrinfo {
-        // The pointers in it are nil.
+        // Safe because all pointers in the structure are nil.
         var hints = unsafe addrinfo()
         unsafe hints.ai_family = AF_UNSPEC
         unsafe hints.ai_socktype = cgrid_stream_socket_type()

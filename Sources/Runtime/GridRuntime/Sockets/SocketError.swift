@@ -17,15 +17,15 @@ package enum SocketError: Error, Hashable, Sendable {
     case cannotListenAtPath(String, SystemErrorCode)
     /// The host name has no address, or the name server did not answer.
     case cannotResolve(host: String)
-    /// The host answered that nobody listens there.
+    /// The host refused the connection, because nothing listens on the port.
     case connectionRefused(NodeAddress)
     /// There is no route to the host.
     case unreachable(NodeAddress)
     /// No answer arrived within the time that was given, or an established connection fell silent.
     case timedOut(NodeAddress)
-    /// The peer broke the connection off; bytes may have been lost in both directions.
+    /// The peer reset the connection; bytes may have been lost in both directions.
     case connectionReset
-    /// One end did not prove that it may talk to the other, or what it sent was changed on its way.
+    /// One end failed authentication, or its data was altered in transit.
     case untrusted(TLSFailure)
     /// The process or the machine has no file descriptor left.
     case descriptorLimitReached

@@ -2,8 +2,8 @@ private import CUV
 
 /// Reports when a descriptor can be read, and when it can be written to again.
 ///
-/// Confined to the thread of its loop. A watch lives until ``close()`` or until its loop is stopped; the descriptor is
-/// somebody else's, and must stay open until then.
+/// Confined to the thread of its loop. A watch lives until ``close()`` or until its loop is stopped. The caller owns the descriptor, and
+/// must keep it open until then.
 @safe package final class SocketWatch: @unchecked Sendable {
     // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, as
     // `assertCurrent` checks.
@@ -12,7 +12,7 @@ private import CUV
 
     /// Called as long as there is something to read, or an error to learn of.
     package var onReadable: (() -> Void)?
-    /// Called as long as there is room, if ``isWaitingForRoom`` says so.
+    /// Called as long as the descriptor is writable, while ``isWaitingForRoom`` is set.
     package var onWritable: (() -> Void)?
     /// Called when the loop stops while the watch is open.
     package var onLoopStop: (() -> Void)?
@@ -32,7 +32,7 @@ private import CUV
         self.loop = loop
         loop.assertCurrent()
         guard !loop.isStopping else { throw .loopStopped }
-        // The handle keeps its memory until libuv has let go of it.
+        // Safe because the handle keeps its memory until libuv has closed it.
         if let code = SystemErrorCode(returned: unsafe uv_poll_init(loop.pointer, poll, descriptor)) {
             throw SocketError(code)
         }
@@ -48,7 +48,7 @@ private import CUV
         handle.close()
     }
 
-    // The memory belongs to the handle, which was made for this type.
+    // Safe because the handle was allocated as a `UV_POLL` handle.
     private var poll: UnsafeMutablePointer<uv_poll_t> { unsafe handle.memory(as: uv_poll_t.self) }
 
     private func start() {
@@ -56,7 +56,7 @@ private import CUV
         // Fails only for a handle that is closing.
         _ = unsafe uv_poll_start(poll, Int32(events)) { handle, status, events in
             guard let watch = unsafe Handle.owner(of: handle) else { return }
-            // libuv stops watching at an error, though a UDP socket outlives it. Whoever reads learns what it was.
+            // libuv stops polling after an error, although a UDP socket remains usable. The next read returns the error.
             if status != 0 { watch.start() }
             if status != 0 || UInt32(events) & UV_READABLE.rawValue != 0 { watch.onReadable?() }
             if UInt32(events) & UV_WRITABLE.rawValue != 0 { watch.onWritable?() }

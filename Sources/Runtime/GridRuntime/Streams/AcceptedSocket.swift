@@ -4,15 +4,15 @@ internal import GridTLS
 /// A connected socket that belongs to no loop at the moment.
 ///
 /// A listener makes it, and so does ``TCPStream/detach()``; ``TCPStream/adopt(_:on:)`` takes it, on any loop.
-/// A socket that nobody adopts is closed when its last reference goes.
+/// A socket that is never adopted is closed when its last reference goes.
 package final class AcceptedSocket: Sendable {
     let descriptor: OwnedDescriptor
 
-    /// The other end, as an IP address; `nil` when the peer was gone before it could be asked.
+    /// The peer's IP address; `nil` if the peer disconnected before the address could be read.
     package let remoteAddress: NodeAddress?
-    /// The encryption that was begun; it goes where the socket goes.
+    /// The TLS session of the connection, if any, which moves with the socket.
     let session: TLSSession?
-    /// What the connection takes of the allowance of its address, if that is counted.
+    /// The connection's share of the per-address connection limit, if it is counted.
     let place: ConnectionAllowance.Place?
 
     init(

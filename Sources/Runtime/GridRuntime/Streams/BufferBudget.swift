@@ -4,13 +4,13 @@ private import Synchronization
 ///
 /// It refuses nothing. While it is exhausted, the node reads less from its clients.
 package final class BufferBudget: Sendable {
-    /// What one connection has counted.
+    /// The bytes that one connection has charged to the budget.
     package struct Share {
         package private(set) var byteCount = 0
 
         package init() {}
 
-        /// Counts so many bytes in place of the former ones.
+        /// Replaces the connection's charge with `byteCount`.
         @inline(__always)
         package mutating func set(_ byteCount: Int, in budget: @autoclosure () -> BufferBudget?) {
             let counted = byteCount < BufferBudget.smallByteCount ? 0 : byteCount

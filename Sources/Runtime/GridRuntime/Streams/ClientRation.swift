@@ -2,13 +2,13 @@ package import GridDeterminism
 
 /// Decides which clients a loop reads from in an iteration, and how much, and to which it sends large replies.
 ///
-/// The answers of peers have to wait for an iteration, so clients get only a slice of time in each. Those that miss it come first in
-/// the next ones. Clients that send much have a slice of their own, so that they do not hold up the others.
+/// Answers from peers are read only once per iteration, so clients get a limited time slice in each. Clients that miss it come first in the
+/// next iterations. Clients that send a lot have a separate slice, so that they do not delay the others.
 package struct ClientRation {
-    /// What is remembered of one client.
+    /// The scheduling state of one client.
     package struct Client {
         fileprivate var isHeavy = false
-        /// When it was last served.
+        /// The round in which the client was last served.
         fileprivate var round: UInt32 = 0
 
         package init() {}
@@ -16,10 +16,10 @@ package struct ClientRation {
         package mutating func noteRead(byteCount: Int) { isHeavy = byteCount >= ClientRation.heavyByteCount }
     }
 
-    /// A round lasts until every client that asks has been served once.
+    /// The time slice of one class of clients, which are served in rounds: a round lasts until each waiting client was served once.
     private struct Slice {
         let length: Duration
-        /// The clock is read for one in so many clients; it is a power of two.
+        /// The clock is read once for this many clients; it must be a power of two.
         var stride: Int
         var round: UInt32 = 1
         var clientCount = 0
@@ -46,7 +46,7 @@ package struct ClientRation {
         }
 
         mutating func endIteration() {
-            // A loop also ends an iteration after its timers, in which nobody is read from.
+            // A loop also ends an iteration after its timers, without reading from any client; that must not end the round.
             guard wasAsked || clientCount > 0 else { return }
             if !hasDeferred { round &+= 1 }
             (clientCount, endsAt, isOver, hasDeferred, wasAsked) = (0, nil, false, false, false)
@@ -55,7 +55,7 @@ package struct ClientRation {
 
     /// How much is read at a time while the budget is exhausted, so that the backlogs of clients stay in the kernel.
     package static var frugalByteCount: Int { 4 << 10 }
-    /// Less output is sent at once.
+    /// Output below this size is sent at once, without rationing.
     static var largeOutputByteCount: Int { 32 << 10 }
     private static var lightStride: Int { 16 }
     private static var heavyByteCount: Int { 1 << 10 }
@@ -75,7 +75,7 @@ package struct ClientRation {
     @inline(__always)
     package mutating func admits(_ client: inout Client, at now: () -> Instant) -> Bool {
         guard !client.isHeavy else { return heavy.admits(&client, at: now) }
-        // Short requests can exhaust the budget only with long replies, each of which takes its time.
+        // Short requests can exhaust the budget only with long replies, which are slow, so the clock is then read for every client.
         light.stride = budget?.isExhausted == true ? 1 : Self.lightStride
         return light.admits(&client, at: now)
     }

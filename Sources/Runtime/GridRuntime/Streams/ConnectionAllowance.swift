@@ -18,7 +18,7 @@ package final class ConnectionAllowance: Sendable {
 
     /// The limit for each address.
     package let maximumCount: Int
-    /// Only addresses with connections are in it.
+    /// The number of connections by host; hosts without any have no entry.
     private let counts = Locked<[String: Int]>([:])
 
     package init(maximumCount: Int) {

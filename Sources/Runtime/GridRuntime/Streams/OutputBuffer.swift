@@ -1,6 +1,6 @@
 /// Bytes that wait to be sent.
 @safe package final class OutputBuffer {
-    // Every reply passes here, so access is not checked for overlap: no method calls another while it changes these.
+    // Every reply passes through here, so exclusivity checks are off; no method calls another while it changes these properties.
     @exclusivity(unchecked) private var memory: UnsafeMutableRawBufferPointer
     /// How many bytes have been appended.
     @safe @exclusivity(unchecked) package private(set) var count = 0
@@ -24,9 +24,9 @@
         unsafe UnsafeMutableRawBufferPointer(rebasing: memory[sentByteCount..<count])
     }
 
-    /// Lends what is still to be sent.
+    /// Calls `body` with the bytes that have not been sent yet.
     package func withUnsent<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
-        // Nothing changes the buffer before the call is over.
+        // Safe because nothing changes the buffer before `body` returns.
         let bytes = unsafe UnsafeRawBufferPointer(unsent).assumingMemoryBound(to: UInt8.self)
         return body(unsafe bytes.span)
     }
@@ -35,16 +35,16 @@
         guard !bytes.isEmpty else { return }
         reserve(count + bytes.count)
         unsafe bytes.withUnsafeBytes { source in
-            // `reserve` made room behind `count`; the two regions belong to different allocations.
+            // Safe because `reserve` made room after `count`, and the two regions belong to different allocations.
             unsafe UnsafeMutableRawBufferPointer(rebasing: memory[count...]).copyMemory(from: source)
         }
         count += bytes.count
     }
 
-    /// Lends `body` room for at least `byteCount` bytes behind the others, and keeps what it writes there.
+    /// Calls `body` with room for at least `byteCount` more bytes, and appends the bytes that it writes.
     package func append<Result>(upTo byteCount: Int, _ body: (inout OutputRawSpan) -> Result) -> Result {
         reserve(count + byteCount)
-        // `reserve` made that room behind `count`, and nobody else refers to it.
+        // Safe because `reserve` made the room after `count`, and nothing else refers to it.
         let room = unsafe UnsafeMutableRawBufferPointer(rebasing: memory[count...])
         var output = unsafe OutputRawSpan(buffer: room, initializedCount: 0)
         let result = body(&output)
@@ -65,7 +65,7 @@
 
     private func reserve(_ needed: Int) {
         guard needed > capacity else { return }
-        // The first `count` bytes have been written, and both memories are at least that large.
+        // Safe because the first `count` bytes are initialized, and both allocations are at least that large.
         let larger = UnsafeMutableRawBufferPointer.allocate(
             byteCount: max(needed, capacity * 2), alignment: 16)
         unsafe larger.copyMemory(from: UnsafeRawBufferPointer(rebasing: memory[..<count]))

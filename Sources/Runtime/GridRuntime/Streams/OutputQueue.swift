@@ -1,19 +1,19 @@
 internal import GridCollections
 
-/// What a stream has to send, in the order in which it was written.
+/// The unsent output of a stream, in the order in which it was written.
 ///
-/// Small pieces are gathered, so that one call to the operating system sends many of them. A large one stays where it
-/// is, because copying it costs about as much as sending it.
+/// Small pieces are copied into shared buffers, so that one system call sends many of them. A large piece is queued as it is, because
+/// copying it costs about as much as sending it.
 struct OutputQueue {
     private enum Piece {
         case gathered(OutputBuffer)
         case whole([UInt8])
     }
 
-    /// From how many bytes on a piece is not copied.
+    /// Pieces of at least this size are queued whole instead of being copied into a shared buffer.
     static let wholeByteCount = 32 * 1024
 
-    /// From how many sent pieces on their places are given up although others still wait.
+    /// The minimum number of sent pieces at which `pieces` is compacted while others still wait.
     private static let compactedPieceCount = 256
 
     private var pieces: [Piece] = []
@@ -27,7 +27,7 @@ struct OutputQueue {
 
     var isEmpty: Bool { byteCount == 0 }
 
-    /// How many places for pieces are in use, those of sent pieces included.
+    /// The length of `pieces`, including the elements that have already been sent.
     var placeCount: Int { pieces.count }
 
     mutating func append(_ bytes: [UInt8], using buffers: inout OutputBufferPool) {
@@ -36,7 +36,7 @@ struct OutputQueue {
         byteCount += bytes.count
     }
 
-    /// Copies bytes that are lent.
+    /// Appends a copy of `bytes`.
     mutating func append(_ bytes: Span<UInt8>, using buffers: inout OutputBufferPool) {
         guard !bytes.isEmpty else { return }
         if bytes.count >= Self.wholeByteCount {
@@ -53,7 +53,7 @@ struct OutputQueue {
         byteCount += bytes.count
     }
 
-    /// Lends as many of the next bytes as lie together; there must be some.
+    /// Calls `body` with the first contiguous run of bytes; the queue must not be empty.
     func withFirstBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
         switch pieces[firstIndex] {
         case .gathered(let buffer):
@@ -63,7 +63,7 @@ struct OutputQueue {
         }
     }
 
-    /// Forgets some of the bytes that ``withFirstBytes(_:)`` lends.
+    /// Removes a prefix of the bytes that ``withFirstBytes(_:)`` provides.
     mutating func removeFirst(_ removedByteCount: Int, returningTo buffers: inout OutputBufferPool) {
         offset += removedByteCount
         byteCount -= removedByteCount
@@ -77,7 +77,7 @@ struct OutputQueue {
         }
         offset = 0
         guard pieces.count > 1 else { return _ = pieces.removeLast() }
-        // Lets go of the bytes at once, and of the places when all are free.
+        // Release the piece's bytes now; its array element is removed later, together with others.
         pieces[firstIndex] = .whole([])
         firstIndex += 1
         if firstIndex == pieces.count {

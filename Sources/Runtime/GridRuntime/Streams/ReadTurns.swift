@@ -3,21 +3,21 @@ private import GridDeterminism
 
 /// Decides which clients of a loop are read from while the node's ``BufferBudget`` is exhausted.
 ///
-/// A client that holds little is always read from. One that holds more is not while its requests are being carried out. If it needs
-/// more input instead, it waits for a turn, in which it may send the rest of one request.
+/// A client with little buffered data is always read from. A client with more is paused while its requests execute. If it needs more input
+/// to complete a request, it waits for a *turn*, in which it may send the rest of that request.
 ///
-/// Only some buffers are freed without the help of their clients. Turns are therefore also given beyond the budget while the loop has
-/// little in those, so clients that send or read slowly cannot hold up the others.
+/// Only some buffers drain without their clients' help. While the loop has few bytes in such buffers, it grants turns even beyond the
+/// budget, so that clients that send or read slowly cannot block the others.
 ///
 /// Confined to the thread of its loop.
 package final class ReadTurns {
-    /// What a connection holds, and what it waits for.
+    /// How many bytes a connection has buffered, and what it is waiting for.
     package struct Usage {
         package enum Activity {
-            /// Its requests are being carried out.
+            /// The connection's requests are being executed.
             case working
             case needsInput
-            /// It is blocked, or its client has to read.
+            /// The connection is blocked, or is waiting for its client to read replies.
             case waiting
         }
 
@@ -43,7 +43,7 @@ package final class ReadTurns {
         fileprivate enum State: Equatable {
             case idle
             case queued
-            /// It lasts until the next command begins.
+            /// The turn lasts until the next command begins.
             case turn(commandCount: UInt64)
         }
 
@@ -54,35 +54,35 @@ package final class ReadTurns {
         fileprivate var usage: Usage?
         fileprivate var share = BufferBudget.Share()
         fileprivate var workingByteCount = 0
-        /// How much it had received at the last review of its turn.
+        /// How many bytes the connection had received at the last review of its turn.
         fileprivate var reviewedByteCount: Int?
         fileprivate var isSlow = false
 
         package init() {}
 
-        /// Whether nothing is counted for it.
+        /// Whether the connection has nothing charged to the budget.
         package var isClear: Bool { usage == nil }
 
         fileprivate var isQueued: Bool { state == .queued }
 
-        /// How much is read at a time during its turn, so that little of the next request comes along; `nil` outside of one.
+        /// The read size during the connection's turn, which keeps it from reading far into the next request; `nil` outside a turn.
         package var readByteLimit: Int? {
             guard case .turn = state, let usage else { return nil }
             return max(usage.missingByteCount, usage.heldByteCount / 8) + ClientRation.frugalByteCount
         }
     }
 
-    /// While a loop works on fewer bytes, it gives a turn whatever the budget says.
+    /// While `workingByteCount` is below this, turns are granted even if the budget is exhausted.
     private static let minimumWorkingByteCount = 1 << 20
-    /// What a turn reserves at least.
+    /// The minimum number of bytes that a turn reserves.
     private static let turnByteCount = 32 << 10
-    /// A client that sends less than that between two reviews of its turn is slow.
+    /// A client that sends less than `turnByteCount` in this interval of its turn counts as slow.
     private static let reviewInterval = Duration.milliseconds(25)
 
     private let loop: EventLoop
     private let budget: BufferBudget
     private var queue = Queue<Claim>()
-    /// Those that have a turn and are not slow.
+    /// The connections that have a turn and are not slow.
     private var sending: [Claim] = []
     private var workingByteCount = 0
     private var isServingDue = false
@@ -116,7 +116,7 @@ package final class ReadTurns {
         serveSoon()
     }
 
-    /// The connection has ended.
+    /// Releases the charge and the turn of a connection that has ended.
     package func remove(_ claim: Claim) {
         (claim.state, claim.onTurn) = (.idle, nil)
         count(nil, for: claim)
@@ -126,7 +126,7 @@ package final class ReadTurns {
         var (byteCount, isWorking) = (usage?.heldByteCount ?? 0, usage?.activity == .working)
         if case .turn = claim.state {
             isWorking = !claim.isSlow
-            // A length that a slow client merely claims takes nothing from the others.
+            // Nothing is reserved for the bytes that a slow client has only announced, so that it cannot starve the others.
             if isWorking { byteCount += max(usage?.missingByteCount ?? 0, Self.turnByteCount) }
         }
         let formerByteCount = exchange(&claim.workingByteCount, with: isWorking ? byteCount : 0)

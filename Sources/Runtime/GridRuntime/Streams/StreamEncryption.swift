@@ -1,24 +1,24 @@
 internal import GridTLS
 
-/// What an encrypted stream has beside its socket.
+/// The TLS state of an encrypted stream.
 ///
-/// Its user's output is gathered as without encryption, and sealed when the iteration ends: many small messages become
-/// one record. What the protocol itself has to say waits here.
+/// The stream's output is gathered as without encryption, and is encrypted when the iteration ends, so many small messages become one
+/// record. TLS's own messages, such as those of the handshake, are buffered here.
 ///
 /// Confined to the thread of the stream's loop.
 final class StreamEncryption {
-    /// Room for the answers of a handshake; longer ones get more.
+    /// The initial room for handshake messages; longer ones get more.
     private static let answerByteCount = 4 * 1024
-    /// Three records: with their overhead they fit into a buffer that is used again.
+    /// The most plaintext that is encrypted at once: three records, which with their overhead fit into a pooled buffer.
     private static let sealedAtOnceByteCount = 3 * TLSSession.maximumRecordByteCount
 
     let session: TLSSession
-    /// Until when the peer must have proved itself.
+    /// The timeout of the handshake.
     var deadline: LoopTimer?
-    /// Encrypted bytes that the operating system has not taken; they travel before all others.
+    /// Encrypted bytes that the operating system has not taken; they are sent before all others.
     var remainder: OutputBuffer?
     private let loop: EventLoop
-    /// What travels next.
+    /// The encrypted bytes to send after `remainder`.
     private var wire: OutputBuffer?
     private var hasEnded = false
 
@@ -30,15 +30,15 @@ final class StreamEncryption {
     /// How many encrypted bytes wait to be sent.
     var waitingByteCount: Int { (remainder?.unsentByteCount ?? 0) + (wire?.count ?? 0) }
 
-    /// Says the first words, if they are up to this side.
+    /// Starts the handshake, if this is the connecting side.
     func begin() {
         guard session.side == .connecting, !session.isEstablished else { return }
         _ = say(upTo: Self.answerByteCount) { session.greet(into: &$0) }
     }
 
-    /// Decrypts what arrived into the loop's buffer for that; returns how much it became.
+    /// Decrypts `received` into the loop's plaintext buffer; returns the number of plaintext bytes and the outcome.
     func open(_ received: Span<UInt8>) -> (byteCount: Int, TLSSession.Outcome) {
-        // Only one stream of the loop uses the buffer at a time, and only until its user has seen what is in it.
+        // Safe because one stream of the loop uses the buffer at a time, and only until its `onRead` has returned.
         let room = unsafe loop.plaintextBuffer
         var plaintext = unsafe OutputRawSpan(buffer: room, initializedCount: 0)
         var offset = 0
@@ -49,8 +49,9 @@ final class StreamEncryption {
         return (unsafe plaintext.finalize(for: room), outcome)
     }
 
-    /// The next bytes to send, if there are any: what the protocol has to say, and what `output` begins with as soon as
-    /// the peer has proved itself; behind the last of it a word of farewell, if nothing is to follow.
+    /// Returns the next encrypted bytes to send, if any.
+    ///
+    /// TLS's own messages come first, then the start of `output` once the handshake is done. With `isLast`, `close_notify` follows its end.
     func takeWire(_ output: inout OutputQueue, isLast: Bool) -> (OutputBuffer?, TLSSession.Outcome) {
         if let remainder = remainder.take() { return (remainder, .done) }
         var outcome = TLSSession.Outcome.done
@@ -89,7 +90,7 @@ final class StreamEncryption {
         deadline = nil
     }
 
-    /// Has `body` write to the wire, in as many steps as it takes.
+    /// Lets `body` append to `wire`, and repeats the call as long as it needs more room.
     private func say(
         upTo byteCount: Int, _ body: (inout OutputRawSpan) -> TLSSession.Outcome
     ) -> TLSSession.Outcome {

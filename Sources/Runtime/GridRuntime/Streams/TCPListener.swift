@@ -14,13 +14,12 @@ package import GridIdentity
 
     private typealias Handle = OwnedHandle<TCPListener>
 
-    /// How many connections are accepted before the loop looks after others.
+    /// The maximum number of connections accepted before the loop serves other sockets.
     private static let maximumAcceptedCountPerTurn = 256
 
     /// How long nothing is accepted after the system has refused a connection for want of descriptors or memory.
     ///
-    /// The refused connection waits in the kernel all the time, so that trying again at once would be all that the loop
-    /// does.
+    /// The connection stays in the kernel's backlog, so retrying at once would make the loop spin.
     private static let pauseAfterRefusal = Duration.milliseconds(100)
 
     /// Where the listener really listens: an IP address, and the port that the system picked if asked to.
@@ -59,14 +58,14 @@ package import GridIdentity
         self.backlog = backlog
     }
 
-    /// Makes a Unix socket with the permissions `mode`, in place of one that nobody listens on; ``close()`` removes it.
+    /// Makes a Unix socket with the permissions `mode`, replacing a stale socket file; ``close()`` removes the file.
     ///
     /// - Throws: ``SocketError/cannotListenAtPath(_:_:)``.
     package init(bindingPath path: String, mode: Int, backlog: Int32 = 511) throws(SocketError) {
         guard let address = NodeAddress(host: "localhost", port: 0) else {
             preconditionFailure("localhost is a host name")
         }
-        // The path is lent for the call.
+        // Safe because the call does not keep the pointer to the path.
         let listening = unsafe cgrid_local_socket_listen(path, Int32(mode), backlog)
         if let code = SystemErrorCode(returned: listening) { throw .cannotListenAtPath(path, code) }
         boundAddress = address
@@ -113,14 +112,14 @@ package import GridIdentity
     /// Frees the port and forgets the callbacks; connections that were accepted are not affected.
     package func close() {
         loop?.assertCurrent()
-        // While the socket still listens, so that the file is not that of a successor. The path is lent for the call.
+        // Remove the file while still listening, so that it cannot be a successor's. Safe because the call does not keep the path.
         if let path = path.take() { unsafe cgrid_local_socket_remove(path) }
         if let descriptor = descriptor.take() { cgrid_descriptor_close(descriptor) }
         onAccept = nil
         onRefusal = nil
         pause?.close()
         pause = nil
-        // Closing the handle ends the polling; then nobody but us knows the descriptor.
+        // Closing the handle ends the polling, after which the descriptor can be closed.
         handle.close()
         if let polledDescriptor { cgrid_descriptor_close(polledDescriptor) }
         polledDescriptor = nil
@@ -128,13 +127,13 @@ package import GridIdentity
 
     private var poll: UnsafeMutablePointer<uv_poll_t> { unsafe handle.memory(as: uv_poll_t.self) }
 
-    /// Has ``acceptWaiting()`` called whenever connections wait.
+    /// Starts polling, so that ``acceptWaiting()`` is called whenever connections are waiting.
     ///
-    /// libuv could accept them itself, but it closes those for which no descriptor is left without telling anybody.
+    /// libuv could accept them itself, but it silently closes those for which no descriptor is left.
     @discardableResult
     private func watch() -> SystemErrorCode? {
         let status = unsafe uv_poll_start(poll, Int32(UV_READABLE.rawValue)) { handle, _, _ in
-            // When the poll itself failed, accepting tells why.
+            // If the poll itself failed, `accept` returns the error.
             unsafe Handle.owner(of: handle)?.acceptWaiting()
         }
         return SystemErrorCode(returned: status)
@@ -155,7 +154,7 @@ package import GridIdentity
         }
     }
 
-    /// Leaves waiting connections in the kernel for a while.
+    /// Pauses accepting after an error, and reports it; waiting connections stay in the kernel's backlog.
     private func refused(_ code: SystemErrorCode) {
         guard let loop else { return }
         // Stopping a handle that is open cannot fail.
@@ -172,7 +171,7 @@ package import GridIdentity
             }
             guard let code = SystemErrorCode(returned: descriptor) else { return descriptor }
             refusal = refusal ?? code
-            // Another address of the same name would hide that the port is taken.
+            // Stop at any other error, because binding another address of the same name would hide that the port is taken.
             guard code == .addressNotAvailable || code == .familyNotSupported else { break }
         }
         guard let refusal else { throw .cannotResolve(host: address.host) }

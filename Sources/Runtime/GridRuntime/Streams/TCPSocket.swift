@@ -2,24 +2,24 @@ private import CGridSystem
 internal import CUV
 private import GridDeterminism
 
-/// The descriptor of one TCP connection, of which libuv says when it can be read or written to.
+/// The descriptor of one TCP connection, which libuv polls for readability and writability.
 ///
 /// This class makes the system calls itself, which avoids the two callbacks per read and the output copy of a libuv stream. A
 /// custom poller would save little, and need a second implementation for macOS. What each read uses goes without checks for
 /// overlapping access, as in ``TCPStream``.
 @safe final class TCPSocket: LoopHandle {
-    // Memory safety: the handle was made for polling, and keeps this object until libuv calls back no more.
+    // Memory safety: the handle is a `UV_POLL` handle, and retains this object until libuv's last callback.
 
-    /// How often the loop's buffer is filled before the loop looks after others.
+    /// The maximum number of reads before the loop serves other sockets.
     private static var readCountPerTurn: Int { 4 }
 
     /// Open until the handle is closed.
     let descriptor: Int32
-    /// The stream lets go of the socket when it closes it, so the two do not keep each other.
+    /// The stream releases the socket when it closes it, which breaks the reference cycle.
     private let stream: TCPStream
     @safe @exclusivity(unchecked) private var isReading = false
     @safe @exclusivity(unchecked) private var client = ClientRation.Client()
-    /// Whether the stream is to be told when the operating system takes output.
+    /// Whether the stream is to be notified when the socket becomes writable.
     @safe @exclusivity(unchecked) private(set) var isWaitingForRoom = false
 
     /// Takes the ownership of a descriptor, and reports to `stream`; on failure the descriptor is closed.
@@ -50,7 +50,7 @@ private import GridDeterminism
 
     override func loopStops() { stream.loopStops() }
 
-    /// Why the attempt to connect has failed, if it has; it is told once.
+    /// Returns and clears the error of the connection attempt, if it failed.
     func takeFailure() -> SystemErrorCode? { SystemErrorCode(returned: cgrid_socket_take_error(descriptor)) }
 
     /// A descriptor of its own for the same connection.
@@ -85,7 +85,7 @@ private import GridDeterminism
             if code != .wouldBlock { stream.inputEnded(code) }
             return false
         }
-        // The system has just written that many bytes at the start of the buffer.
+        // Safe because the system has just written `status` bytes at the start of the buffer.
         let received = unsafe UnsafeBufferPointer(
             start: memory?.assumingMemoryBound(to: UInt8.self), count: Int(status))
         client.noteRead(byteCount: Int(status))
@@ -107,7 +107,7 @@ private import GridDeterminism
 
     /// Sends what the operating system takes at once.
     ///
-    /// - Returns: how many bytes that were, and an error if it was one that kept it from taking more.
+    /// - Returns: the number of bytes sent, and the error, if any; a full send buffer is not an error.
     @inline(__always)
     static func send(_ bytes: Span<UInt8>, through descriptor: Int32) -> (byteCount: Int, SystemErrorCode?) {
         let status = unsafe bytes.withUnsafeBytes {
@@ -117,7 +117,7 @@ private import GridDeterminism
         return (0, code == .wouldBlock ? nil : code)
     }
 
-    /// Has the stream's `roomAppeared` called once, when the operating system takes output or never will.
+    /// Arranges one call of the stream's `roomAppeared`, when the socket becomes writable or fails.
     func waitForRoom() {
         isWaitingForRoom = true
         watch()
@@ -135,13 +135,13 @@ private import GridDeterminism
         let events = (isReading ? UV_READABLE.rawValue : 0) | (isWaitingForRoom ? UV_WRITABLE.rawValue : 0)
         // Fails only when another handle watches the same descriptor.
         _ = unsafe uv_poll_start(poll, Int32(events)) { handle, _, events in
-            // Without counting references, which takes two atomic operations.
+            // This avoids a retain and a release, which are two atomic operations.
             unsafe Unmanaged<TCPSocket>.fromOpaque(handle.unsafelyUnwrapped.pointee.data)
                 ._withUnsafeGuaranteedRef { $0.handle(events) }
         }
     }
 
-    /// After an error there are no events, and libuv has stopped watching; the next read or write says what it was.
+    /// Handles poll events; after an error `events` is 0 and libuv has stopped polling, and the next read or write returns the error.
     @inline(never)
     private func handle(_ events: Int32) {
         if _slowPath(events != UV_READABLE.rawValue) { endWaiting() }

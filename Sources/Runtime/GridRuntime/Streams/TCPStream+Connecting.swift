@@ -5,7 +5,7 @@ package import GridTLS
 extension TCPStream {
     /// Connects to a member or a server.
     ///
-    /// Looking up, connecting and, with a `session`, proving who is who may together take as long as `timeout`.
+    /// `timeout` covers the DNS lookup, the connection and, with a `session`, the TLS handshake.
     ///
     /// A host name is looked up without holding up the loop; its addresses are tried in turn. ``onConnected`` or
     /// ``onClosed`` follows. On a loop that is stopping the stream is closed already, and neither follows.
@@ -60,7 +60,7 @@ extension TCPStream {
         fail(with: failure.map { SocketError($0, at: address) } ?? .cannotResolve(host: address.host))
     }
 
-    /// One attempt has ended.
+    /// Handles the result of one connection attempt, and tries the next address if it failed.
     func connectEnded() {
         guard case .connecting(let socket, let rest, let deadline) = phase else { return }
         if let failure = socket.takeFailure() {
@@ -76,7 +76,7 @@ extension TCPStream {
         }
     }
 
-    /// Gives up; reported at the end of the iteration.
+    /// Fails the connection; the error is reported at the end of the iteration.
     private func fail(with error: SocketError) {
         phase = .ending(nil, error)
         actAtIterationEnd()

@@ -2,10 +2,10 @@ package import GridIdentity
 internal import GridTLS
 
 extension TCPStream {
-    /// The nodes that the peer's certificate is for; `nil` when it has none, or has not been looked at.
+    /// The nodes that the peer's certificate names; `nil` if it has no certificate, or the handshake is not complete.
     package var provenNames: [MemberURI]? { encryption?.session.provenNames }
 
-    /// Passes on what the peer said, after what it takes to hear it.
+    /// Decrypts received bytes, advances the handshake if necessary, and delivers the plaintext.
     func decrypt(_ received: Span<UInt8>, with encryption: StreamEncryption) {
         let wasEstablished = encryption.session.isEstablished
         let (byteCount, outcome) = encryption.open(received)
@@ -15,9 +15,9 @@ extension TCPStream {
             actAtIterationEnd()
             if encryption.session.side == .connecting { onConnected?() }
         }
-        // Somebody may have closed the stream in the meantime.
+        // `onConnected` may have closed the stream.
         if byteCount > 0, case .open = phase {
-            // `open` has just written that many bytes there.
+            // Safe because `open` has just written `byteCount` bytes there.
             let plaintext = unsafe UnsafeRawBufferPointer(rebasing: loop.plaintextBuffer[..<byteCount])
             unsafe deliver(plaintext.assumingMemoryBound(to: UInt8.self).span)
         }
@@ -28,9 +28,9 @@ extension TCPStream {
         }
     }
 
-    /// Encrypts and sends as much as the operating system takes, but hardly more than `limit`.
+    /// Encrypts and sends as much as the operating system takes, and stops once `limit` is reached.
     ///
-    /// The rest stays as it was written, so a peer that takes nothing costs no work.
+    /// The rest stays unencrypted in the queue, so a peer that does not read costs no work.
     func sendOutput(through socket: TCPSocket, upTo limit: Int, with encryption: StreamEncryption) {
         let isLast = if case .flushing = phase { true } else { false }
         var turnByteCount = 0

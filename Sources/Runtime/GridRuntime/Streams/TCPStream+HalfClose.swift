@@ -1,9 +1,8 @@
 extension TCPStream {
-    /// Tells the peer that nothing more is sent; what it sends is still received.
+    /// Shuts down the sending side of the connection; input is still received.
     ///
-    /// A stream that is closed while received bytes wait unread breaks the connection, and the peer may lose what was
-    /// sent to it last. So the one who ends a conversation with a last word shuts its side down first, and goes on
-    /// reading until the peer has closed too.
+    /// Closing a stream with unread input resets the connection, and the peer may lose the last bytes sent to it. So after a final reply,
+    /// shut down the sending side first, and keep reading until the peer has closed too.
     ///
     /// - Precondition: no output is queued.
     /// - Returns: whether the stream is open and the system did so.

@@ -12,22 +12,21 @@ package import GridTLS
 /// control returns to the loop. The stream lives until it is closed by either side, handed over, or stopped together
 /// with its loop; then it lets go of its callbacks, so they may hold references back to it.
 ///
-/// What is written before the connection stands is sent as soon as it does. What is written after the end is
-/// dropped.
+/// Bytes written before the connection is established are sent as soon as it is. Bytes written after it has ended are dropped.
 package final class TCPStream: @unchecked Sendable {
     // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, as
     // `assertCurrent` checks.
-    // What every message uses goes without checks for overlapping access: no callback runs while one of these is being changed.
+    // The properties used for every message skip exclusivity checks; no callback runs while one of them is being changed.
 
     /// The loop that serves the stream.
     package let loop: EventLoop
 
-    /// A bare closure would gain a wrapper each time that it is moved through a generic function.
+    /// Wraps the callback, because a bare closure gains a reabstraction thunk each time it is moved through a generic function.
     private struct Reader {
         let callback: (Span<UInt8>) -> Void
     }
 
-    /// Called once when a connection that was asked for stands; not for adopted ones.
+    /// Called once when an outbound connection is established; never for an adopted one.
     package var onConnected: (() -> Void)?
     /// Called with what arrived; the bytes are valid during the call only.
     package var onRead: ((Span<UInt8>) -> Void)? {
@@ -43,20 +42,20 @@ package final class TCPStream: @unchecked Sendable {
     package var onDrained: (() -> Void)?
     /// Called at the end of an iteration that sent output or tried to, with what ``queuedByteCount`` is now.
     @safe @exclusivity(unchecked) package var onSent: ((_ queuedByteCount: Int) -> Void)?
-    /// Called once when the connection could not be made or has ended: `nil` when the peer closed it in good order,
-    /// or when everything was sent after ``closeAfterFlush()``.
+    /// Called once when the connection could not be made or has ended.
     ///
-    /// It comes at an iteration end. What was written until then, for example in answer to the
-    /// last bytes, is sent as far as the operating system takes it at once. It never comes after ``close()`` or ``detach()``.
+    /// The error is `nil` if the peer closed gracefully, or if all output was sent after ``closeAfterFlush()``. The call comes at an
+    /// iteration end, and never after ``close()`` or ``detach()``. Output written until then, such as a reply to the last input, is sent as
+    /// far as the operating system takes it at once.
     package var onClosed: ((SocketError?) -> Void)?
 
-    /// What the connection takes of the allowance of its address; it is given back when the connection ends.
+    /// The connection's share of the per-address connection limit, which is released when the connection ends.
     package var place: ConnectionAllowance.Place?
 
-    /// How much is sent before the loop looks after others, so that a large transfer does not keep a probe waiting.
+    /// How much is sent before the loop serves other sockets, so that a large transfer does not delay a probe.
     static let sentByteCountPerTurn = 256 * 1024
 
-    /// At how many queued bytes a producer that had to wait may go on.
+    /// The number of queued bytes at which a paused producer may resume.
     @safe @exclusivity(unchecked) package var lowWaterMark = 64 * 1024 {
         didSet { if queuedByteCount > lowWaterMark { isAboveLowWaterMark = true } }
     }
@@ -68,7 +67,7 @@ package final class TCPStream: @unchecked Sendable {
     @safe @exclusivity(unchecked) package var rationsOutput = false
     @safe @exclusivity(unchecked) private var recipient = ClientRation.Client()
 
-    /// The other end: as an IP address once the connection stands, before that as it was given.
+    /// The peer's address: as it was given until the connection is established, and then as an IP address.
     package internal(set) var remoteAddress: NodeAddress?
 
     @safe @exclusivity(unchecked) var phase: Phase {
@@ -77,25 +76,25 @@ package final class TCPStream: @unchecked Sendable {
                 if case .open(let socket) = phase, encryption == nil { socket.descriptor } else { nil }
         }
     }
-    /// Where bytes can be sent as they are; to look into ``phase`` would count references.
+    /// The descriptor while the stream is open and unencrypted; cached, because reading ``phase`` costs a retain and a release.
     @safe @exclusivity(unchecked) private var plainDescriptor: Int32?
-    /// What stands between the user of the stream and the wire; `nil` when nothing does.
+    /// The TLS state; `nil` for an unencrypted stream.
     @safe @exclusivity(unchecked) var encryption: StreamEncryption?
-    /// What was written and not sent.
+    /// The output that has not been sent yet.
     @safe @exclusivity(unchecked) var output = OutputQueue()
     @safe @exclusivity(unchecked) private var isDueAtIterationEnd = false
     @safe @exclusivity(unchecked) private var isAboveLowWaterMark = false
     private var isReadingPaused = false
 
-    /// How far the life of a connection has come.
+    /// The stage of the connection's lifecycle.
     enum Phase {
         case resolving(NameResolution, deadline: LoopTimer)
-        /// The rest are the addresses to try when this one fails.
+        /// `rest` holds the addresses to try if this attempt fails.
         case connecting(TCPSocket, rest: ArraySlice<SocketAddress>, deadline: LoopTimer)
         case open(TCPSocket)
         /// No more input; closes when the output is sent.
         case flushing(TCPSocket)
-        /// Over, which is reported at the end of the iteration. The socket can still take output.
+        /// The connection has ended, which is reported at the end of the iteration; the socket can still take output.
         case ending(TCPSocket?, SocketError?)
         case closed
 
@@ -124,10 +123,10 @@ package final class TCPStream: @unchecked Sendable {
         phase = .closed
     }
 
-    /// Takes over a connection that a listener accepted or that another loop has given up.
+    /// Takes over a connection that a listener accepted or that another loop has detached.
     ///
-    /// The stream is open at once, and reads. With a `session` nothing that the peer says is heard before it has proved
-    /// itself; a socket that was served before brings its own.
+    /// The stream is open at once, and reads. With a `session`, no input is delivered before the TLS handshake is complete. A detached
+    /// socket keeps the session that it already has.
     ///
     /// - Throws: ``SocketError/loopStopped``, and the socket can still be adopted elsewhere; any other
     ///   ``SocketError``, and the connection is closed.
@@ -188,7 +187,7 @@ package final class TCPStream: @unchecked Sendable {
 
     /// Queues bytes, which are sent together with all others of this iteration.
     ///
-    /// Many bytes are not copied: they must not change while the stream has them, or they are copied then.
+    /// A large array is retained instead of copied, so changing it while it is queued triggers a copy-on-write.
     package func write(_ bytes: [UInt8]) {
         loop.assertCurrent()
         guard !bytes.isEmpty, phase.takesOutput else { return }
@@ -196,12 +195,12 @@ package final class TCPStream: @unchecked Sendable {
         noteOutput()
     }
 
-    /// Sends bytes from where they lie, if nothing is before them, and queues the rest; returns whether all are sent.
+    /// Sends bytes without copying them if no output is queued, and queues the rest; returns whether all were sent.
     package func send(_ bytes: Span<UInt8>) -> Bool {
         loop.assertCurrent()
         var byteCount = 0
         if let plainDescriptor, output.isEmpty {
-            // After an error the rest fails, too, and that is reported.
+            // The error is ignored here, because sending the queued rest fails too, and reports it.
             byteCount =
                 TCPSocket.send(bytes.extracting(first: Self.sentByteCountPerTurn), through: plainDescriptor)
                 .byteCount
@@ -241,7 +240,7 @@ package final class TCPStream: @unchecked Sendable {
         }
     }
 
-    /// Gives the connection up, so that another loop can adopt it; no callback follows.
+    /// Detaches the connection from its loop, so that another loop can adopt it; no callback follows.
     ///
     /// Bytes that were not passed to ``onRead`` stay in the kernel for the next owner.
     ///
@@ -265,7 +264,7 @@ package final class TCPStream: @unchecked Sendable {
 // MARK: - What the socket reports
 
 extension TCPStream: LoopHandleOwner, LoopStream {
-    /// The connection stands.
+    /// Starts reading and sending on an established connection.
     func open(_ socket: TCPSocket) {
         phase = .open(socket)
         remoteAddress = SocketAddress(remoteEndOf: socket.descriptor)?.nodeAddress ?? remoteAddress
@@ -274,7 +273,7 @@ extension TCPStream: LoopHandleOwner, LoopStream {
         if !output.isEmpty || encryption != nil { actAtIterationEnd() }
     }
 
-    /// Only the socket of an open stream reads.
+    /// Handles input from the socket, which reads only while the stream is open.
     @inline(__always)
     func received(_ bytes: Span<UInt8>) {
         if let encryption { decrypt(bytes, with: encryption) } else { deliver(bytes) }
@@ -283,7 +282,7 @@ extension TCPStream: LoopHandleOwner, LoopStream {
     /// Calls ``onRead``.
     @inline(__always)
     func deliver(_ bytes: Span<UInt8>) {
-        // Moved out, because a copy takes two atomic operations. The call may replace it, or end the reading.
+        // The reader is moved out, because a copy takes two atomic operations. The callback may replace or clear `onRead`.
         var current = reader.take()
         isReaderReplaced = false
         current?.callback(bytes)
@@ -318,7 +317,7 @@ extension TCPStream {
         if let socket = phase.socket, isLastTurn || maySend(through: socket) {
             sendOutput(through: socket, upTo: isLastTurn ? .max : Self.sentByteCountPerTurn)
         }
-        // Only now, so that a failure to send does not ask for another turn.
+        // Cleared only after sending, so that a failed send does not schedule another call.
         isDueAtIterationEnd = false
         if case .ending(_, let error) = phase { return report(error) }
         guard let socket = phase.socket else { return }
@@ -337,7 +336,7 @@ extension TCPStream {
             || loop.ration.admitsOutput(&recipient) { SystemClock().monotonic }
     }
 
-    /// Has `endIteration` called once.
+    /// Schedules one call of `endIteration`, unless one is already scheduled.
     func actAtIterationEnd() {
         guard !isDueAtIterationEnd else { return }
         isDueAtIterationEnd = true
@@ -358,7 +357,7 @@ extension TCPStream {
         actAtIterationEnd()
     }
 
-    /// Sends what the operating system takes, but hardly more than `limit`, and waits for room when it takes no more.
+    /// Sends output until `limit` is reached or the send buffer is full, in which case it waits for the socket to become writable.
     private func sendOutput(through socket: TCPSocket, upTo limit: Int = .max) {
         if let encryption { return sendOutput(through: socket, upTo: limit, with: encryption) }
         var turnByteCount = 0
@@ -406,7 +405,7 @@ extension TCPStream {
         release()?(error)
     }
 
-    /// Lets go of everything; returns the callback that may still have to be called.
+    /// Releases all resources and callbacks; returns `onClosed`, which the caller may still have to call.
     private func release() -> ((SocketError?) -> Void)? {
         closeHandles()
         phase = .closed

@@ -3,7 +3,7 @@
 /// Both cgroup v1 and v2 are read, and the tightest limit among the group and its ancestors counts. A file that is
 /// missing or malformed means no limit.
 package struct ContainerLimits: Hashable, Sendable {
-    /// The limits when they were first asked for.
+    /// The limits of this process, read once on first use.
     package static let ofProcess = ContainerLimits(below: "")
 
     /// cgroup v1 writes "no limit" as a number close to 2^63.
@@ -37,7 +37,7 @@ package struct ContainerLimits: Hashable, Sendable {
         memoryByteCount = limits.compactMap(\.self).min()
     }
 
-    /// How many I/O threads suit a machine with so many cores.
+    /// The number of I/O threads for a machine with `machineCoreCount` cores, within the CPU quota.
     package func threadCount(onCores machineCoreCount: Int) -> Int {
         min(machineCoreCount, coreCount ?? .max, EventLoopGroup.maximumCount)
     }

@@ -29,7 +29,7 @@ struct ControlGroup {
         }
     }
 
-    /// The least value that `limit` finds for the group or an ancestor; it is given a way to read a file's words there.
+    /// The least value that `limit` returns for the group or an ancestor; `words` reads the words of a file in that group's folder.
     func least(_ limit: (_ words: (String) -> [Substring]) -> Int?) -> Int? {
         folders.compactMap { folder in
             limit { Self.lines(of: "\(folder)/\($0)").flatMap { $0.split(separator: " ") } }
@@ -51,7 +51,7 @@ struct ControlGroup {
 
     /// The lines of a file; none when it cannot be read.
     private static func lines(of path: String) -> [Substring] {
-        // The path and the chunk are lent for the calls, the chunk with its length.
+        // Safe because `open` and `read` keep no pointer, and `read` is given the length of the chunk.
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { return [] }
         defer { close(descriptor) }

@@ -4,7 +4,7 @@ private import CGridSystem
 package struct DescriptorLimit: Hashable, Sendable {
     /// The limit that is in force; `Int.max` when there is none.
     package let current: Int
-    /// Up to where the process may raise its limit.
+    /// The hard limit, up to which the process may raise `current`.
     package let highest: Int
 
     package init(current: Int, highest: Int) {
@@ -12,7 +12,7 @@ package struct DescriptorLimit: Hashable, Sendable {
         self.highest = highest
     }
 
-    /// Asks the system; without an answer the limit is the one that every system grants, 20.
+    /// Reads the limits of this process; if that fails, both are the POSIX minimum of 20.
     package static func ofProcess() -> DescriptorLimit {
         var current: UInt64 = 0
         var highest: UInt64 = 0
@@ -30,7 +30,7 @@ package struct DescriptorLimit: Hashable, Sendable {
         let limit = ofProcess()
         let goal = min(count, limit.highest)
         guard goal > limit.current else { return limit }
-        // What the system has made of it is asked for below.
+        // The result is ignored, because the limit is read back below.
         _ = cgrid_descriptor_limit_set(UInt64(goal))
         return ofProcess()
     }

@@ -1,6 +1,6 @@
 private import CGridSystem
 
-/// Makes the allocator of the process give large buffers back to the system when they are freed; for programs, not for a host's process.
+/// Makes the allocator return large buffers to the system when they are freed; for executables only, not for an embedding app.
 ///
-/// By default glibc learns from the largest buffer so far, and then keeps up to 64 MiB in the arena of each thread.
+/// By default, glibc raises its thresholds to fit the largest buffer so far, and then keeps up to 64 MiB in each thread's arena.
 package func limitHeapRetention() { cgrid_heap_limit_retention(8 << 20) }

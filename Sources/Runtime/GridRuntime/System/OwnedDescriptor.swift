@@ -1,7 +1,7 @@
 private import CGridSystem
 internal import Synchronization
 
-/// A file descriptor that is closed when nobody has taken it.
+/// A file descriptor that is closed on deinitialization, unless it has been taken.
 final class OwnedDescriptor: Sendable {
     /// The descriptor, or -1 once it was taken.
     private let value: Atomic<Int32>

@@ -1,12 +1,11 @@
 private import CUV
 
-/// What this process has taken of the machine so far.
+/// The memory and processor time that this process uses.
 package struct ProcessUsage: Hashable, Sendable {
-    /// The number by which the system knows the process.
     package let processID: Int32
-    /// Memory that is resident, in bytes; 0 when the system does not tell.
+    /// The resident memory, in bytes; 0 if the system does not report it.
     package let residentByteCount: Int
-    /// Memory of the whole machine, in bytes; 0 when the system does not tell.
+    /// The memory of the whole machine, in bytes; 0 if the system does not report it.
     package let systemMemoryByteCount: Int
     /// Processor time spent in the program itself.
     package let userTime: Duration
@@ -16,7 +15,7 @@ package struct ProcessUsage: Hashable, Sendable {
     /// The name and release of the kernel, and the architecture, as `uname -srm` prints them.
     package static let operatingSystem: String = {
         var name = uv_utsname_t()
-        // The call writes to the variable, whose fields end with a zero byte.
+        // Safe because the call only writes to `name`, whose fields end with a zero byte.
         _ = unsafe uv_os_uname(&name)
         return [name.sysname, name.release, name.machine].map { field in
             unsafe withUnsafeBytes(of: field) {
@@ -25,11 +24,11 @@ package struct ProcessUsage: Hashable, Sendable {
         }.joined(separator: " ")
     }()
 
-    /// Asks the system.
+    /// The usage at this moment.
     package static var current: ProcessUsage {
         var residentByteCount = 0
         var usage = uv_rusage_t()
-        // Both calls write to the variable they are given, and leave it at zero when they fail.
+        // Safe because both calls only write to the variable that they are given, which stays zero if they fail.
         _ = unsafe uv_resident_set_memory(&residentByteCount)
         _ = unsafe uv_getrusage(&usage)
         return ProcessUsage(

@@ -2,7 +2,7 @@ private import CUV
 
 /// The operating system's source of randomness, from which a run takes its one seed.
 package enum SystemEntropy {
-    /// A word that nobody can predict.
+    /// Returns 64 unpredictable bits.
     ///
     /// libuv asks the kernel's random number call first and falls back to the random device where that call is
     /// missing. Without either no identity would be unique, so the process ends.

@@ -41,10 +41,10 @@ package struct SystemErrorCode: RawRepresentable, Hashable, Error {
 
 extension SystemErrorCode: CustomStringConvertible {
     package var description: String {
-        // The reentrant form; the other one leaks memory for unknown codes.
+        // This uses the reentrant `uv_strerror_r`, because `uv_strerror` leaks memory for unknown codes.
         var text = [CChar](repeating: 0, count: 128)
         unsafe text.withUnsafeMutableBufferPointer { buffer in
-            // libuv writes at most `count` bytes, the terminating zero included.
+            // Safe because libuv writes at most `count` bytes, including the terminating zero.
             _ = unsafe uv_strerror_r(rawValue, buffer.baseAddress, buffer.count)
         }
         return String(decoding: text.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)

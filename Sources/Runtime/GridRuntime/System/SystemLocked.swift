@@ -1,9 +1,9 @@
 private import CUV
 
-/// A value that one thread at a time may touch, behind the system's own mutex: for holders that call the system.
+/// A value behind the system's own mutex, for critical sections that make system calls.
 ///
-/// Such a holder often loses the processor to the thread that it wakes. Who waits for a `Locked` spins, and is then handed the lock
-/// in turn; with more loops than processors, messages to channels took twice as long that way.
+/// The holder of such a lock is often preempted by the thread that it wakes. Threads that wait for a `Locked` spin, and are then handed the
+/// lock in turn; with more loops than processors, that made channel messages take twice as long.
 @safe final class SystemLocked<Value>: @unchecked Sendable {
     // Proof of `@unchecked Sendable`: `value` is reached in `withLock` only.
 
@@ -18,14 +18,14 @@ private import CUV
     }
 
     deinit {
-        // Nobody holds a reference, so nobody holds the lock.
+        // Safe because no reference is left, so no thread holds the lock.
         unsafe uv_mutex_destroy(mutex)
         unsafe mutex.deallocate()
     }
 
     /// Runs `body` with exclusive access to the value.
     func withLock<Result>(_ body: (inout Value) -> Result) -> Result {
-        // The mutex was initialised and is never moved.
+        // Safe because the mutex was initialised and is never moved.
         unsafe uv_mutex_lock(mutex)
         defer { unsafe uv_mutex_unlock(mutex) }
         return body(&value)
