@@ -4,45 +4,44 @@ import GridLink
 import GridRuntime
 import GridTransport
 
-/// Receives strangers: reads the first frame of each new connection, and passes on only those that proved to be
-/// members of this cluster.
+/// Reads the handshake of each inbound connection, and passes on only the connections of members of this cluster.
 ///
-/// Confined to the thread of its loop.
+/// A *stranger* is an inbound connection whose handshake has not been accepted. Confined to the thread of its loop.
 final class Acceptor: @unchecked Sendable {
     // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, as the
     // streams and the loop check.
 
-    /// How many strangers may be in the middle of their handshake, or about to be sent away.
+    /// The maximum number of connections that are in their handshake or are being refused.
     private static let maximumStrangerCount = 512
 
     private struct Stranger {
         let stream: any PeerStream
         let origin: AddressOrigin
-        /// `nil` once the stranger was refused, and only has to hear of it.
+        /// `nil` once the connection has been refused, and only the refusal remains to be sent.
         var handshake: InboundHandshake?
         let deadline: Instant
     }
 
-    /// Where strangers are looked at.
+    /// The loop on which the handshakes run.
     let loop: EventLoop
     private let local: LinkIdentity
     private let handshakeTimeout: Duration
     private let allowance: ConnectionAllowance
     private lazy var timer = makeTimer()
-    /// By arrival number; changed by ``insert(_:as:)`` and ``remove(_:)``.
+    /// The pending connections by arrival number; change it only through ``insert(_:as:)`` and ``remove(_:)``.
     private var strangers: [UInt64: Stranger] = [:]
     /// How many strangers each network and each address has.
     private var networks: [UInt64: Int] = [:]
     private var addresses: [AddressOrigin: Int] = [:]
     private var arrivalCount: UInt64 = 0
 
-    /// Takes a member's connection, unserved by any loop.
+    /// Called with a member's connection, which is detached from its loop.
     var onMember: ((AcceptedPeer, any HandedOverStream) -> Void)?
-    /// Hears of strangers that were turned down for what they said.
+    /// Called when a connection is refused because of its hello frame.
     var onRefusal: ((RefusedStranger) -> Void)?
-    /// Hears of strangers that did not get as far as to say anything.
+    /// Called when a connection fails TLS authentication.
     var onDistrust: ((DistrustedPeer) -> Void)?
-    /// Hears of strangers that were not listened to, or not to their end, because there are too many.
+    /// Called when a connection is dropped, before or during its handshake, because there are too many.
     var onCrowd: ((NodeAddress?) -> Void)?
 
     init(
@@ -62,7 +61,7 @@ final class Acceptor: @unchecked Sendable {
 
     /// Takes a new connection.
     func receive(_ connection: any HandedOverStream) {
-        // A peer that is gone already has no address.
+        // A peer that has already disconnected has no address.
         guard let address = connection.remoteAddress, let origin = AddressOrigin(address),
             let place = allowance.claim(for: address), makeRoom(for: origin)
         else {
@@ -91,13 +90,13 @@ final class Acceptor: @unchecked Sendable {
         }
     }
 
-    /// Makes room for a stranger; returns `false` when no others have more places than he and his neighbours.
+    /// Makes room for a new connection; returns `false` if no other origin has more pending handshakes than `newcomer`.
     ///
-    /// When all places are taken, the network with most strangers has to give one up, and in it the address with most: that
-    /// of its oldest. So nobody can keep others out, neither with many addresses nor from within the network of the members.
+    /// At the limit, it picks the network with the most pending handshakes, then the address with the most in that network, and closes that
+    /// address's oldest. So an attacker cannot lock others out, whether from many addresses or from the members' own network.
     private func makeRoom(for newcomer: AddressOrigin) -> Bool {
         guard strangers.count >= Self.maximumStrangerCount else { return true }
-        // Whoever has most already is turned away without looking at all of them.
+        // Fast path: an origin that already has the most is refused without scanning all pending connections.
         let isGreatest =
             networks[newcomer.network, default: 0] == networks.values.max()
             && addresses[newcomer, default: 0] == addresses.values.max()
@@ -147,11 +146,11 @@ final class Acceptor: @unchecked Sendable {
             strangers[number]?.handshake = handshake
         case .accepted(let peer):
             _ = remove(number)
-            // A connection that broke just now is as good as never made.
+            // A connection that has just broken is dropped as if it had never been made.
             guard let connection = try? stranger.stream.handoff() else { return }
             onMember?(peer, connection)
         case .refused(let refusal, let reply):
-            // The place is taken until the reply has left, for as long as a handshake may take.
+            // The connection still counts toward the limit until the reply has been sent or the handshake times out.
             strangers[number]?.handshake = nil
             stranger.stream.write(reply)
             stranger.stream.closeAfterFlush()
@@ -168,7 +167,7 @@ final class Acceptor: @unchecked Sendable {
                 remoteAddress: stream.remoteAddress, conflict: handshake.conflict))
     }
 
-    /// A stranger that says nothing may only have looked whether somebody listens; half a hello is a broken one.
+    /// Reports an incomplete hello as malformed; a connection that sent nothing may be just a port check, and is not reported.
     private func reportIfUnderWay(_ stranger: Stranger) {
         guard let handshake = stranger.handshake, handshake.isUnderWay else { return }
         report(.malformedHello, handshake, over: stranger.stream)

@@ -1,16 +1,16 @@
 import GridCollections
 import GridReplication
 
-/// Passes published messages on to whoever serves the listeners of this node; from any thread.
+/// Passes published messages to the observers that serve this node's subscribers; callable from any thread.
 final class ChannelFeed: Sendable {
-    /// The identities of the latest messages: between ``generationCount`` of them and twice as many.
+    /// The identities of the latest messages, for dropping duplicates: between ``generationCount`` of them and twice as many.
     private struct Identities {
         static let generationCount = 196_000
 
         private var current = Set<UInt64>()
         private var former = Set<UInt64>()
 
-        /// Returns whether it is new.
+        /// Records `identity`; returns `false` if it was seen recently.
         mutating func insert(_ identity: UInt64) -> Bool {
             if current.count == Self.generationCount { former = exchange(&current, with: []) }
             return !former.contains(identity) && current.insert(identity).inserted

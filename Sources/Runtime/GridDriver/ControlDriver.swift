@@ -11,16 +11,16 @@ import GridTransport
 import GridVersioning
 import Synchronization
 
-/// The control plane on its loop: drives the ``Node``, receives strangers, and passes on what the data planes must know.
+/// The control plane on its loop: drives the ``Node``, accepts inbound connections, and forwards placement changes to the data planes.
 ///
 /// Confined to the thread of its loop, except where it says otherwise.
 final class ControlDriver: @unchecked Sendable {
     // `@unchecked Sendable`: `published`, `failed`, `refusals`, the observers and `readiness` are synchronised; every other use happens on the loop's
     // thread, as the machine's driver checks.
 
-    /// How often clocks, deadlines and statistics are looked after.
+    /// The interval of the periodic review of clocks, deadlines and statistics.
     private static let reviewInterval = Duration.milliseconds(100)
-    /// Problems are reported at every so many reviews.
+    /// Problems are reported once in this many reviews.
     private static let reviewsPerReport = 10
 
     let readiness = Readiness()
@@ -68,16 +68,16 @@ final class ControlDriver: @unchecked Sendable {
         initialMembers = InitialMembers(minimumCount: runtime.minimumInitialMemberCount)
     }
 
-    /// What is known of the cluster; from any thread.
+    /// This node's latest published view of the cluster; from any thread.
     var overview: NodeOverview { published.withLock { $0 } }
 
-    /// Why the node does not serve, once that is known; from any thread.
+    /// The error that kept the node from listening, if any; from any thread.
     var failure: SocketError? { failed.withLock { $0 } }
 
-    /// How many strangers were turned down; from any thread.
+    /// How many inbound connections were refused; from any thread.
     var refusedStrangerCount: UInt64 { refusals.load(ordering: .relaxed) }
 
-    /// Has `observer` called with everything that changes among the members from now on; from any thread.
+    /// Registers `observer` for all future membership changes; from any thread.
     func observeMembers(_ observer: @escaping @Sendable (MemberChange) -> Void) {
         memberObservers.withLock { $0.append(observer) }
     }
@@ -86,11 +86,10 @@ final class ControlDriver: @unchecked Sendable {
         overviewObservers.withLock { $0.append(observer) }
     }
 
-    /// Begins on the loop's thread.
+    /// Starts the control plane; call it on the loop's thread.
     ///
-    /// A node that others cannot reach must not take part: if the port cannot be listened on, nothing begins, the
-    /// observer hears of it, and nobody waits for the node to be ready.
-    /// A later call only replaces the seeds that were discovered.
+    /// A node that peers cannot reach must not join. So if the listener fails, nothing starts, the observer gets `.failed`, and waits for
+    /// readiness return `false`. A later call only replaces the discovered seeds.
     func start(discovered: [NodeAddress] = [], replica: Replica, on listener: any PeerListener) {
         guard !exchange(&wasStarted, with: true) else {
             driver?.run { node, now, _ in node.use(discoveredSeeds: discovered, at: now) }
@@ -136,7 +135,7 @@ final class ControlDriver: @unchecked Sendable {
         watchForStalls(of: replica)
     }
 
-    /// Makes what carries the connections of one state machine; on the thread of `loop`, whichever it is.
+    /// Makes the transport for one state machine; call it on the thread of `loop`, which may be any loop.
     func makeTransport(on loop: EventLoop, connectTimeout: Duration) -> LinkTransport {
         let transport = LinkTransport(runtime.carrier, on: loop, connectTimeout: connectTimeout)
         transport.onReport = { [observer] in observer(.troubled($0)) }
@@ -145,8 +144,7 @@ final class ControlDriver: @unchecked Sendable {
         return transport
     }
 
-    /// Strangers are looked at on the loop of the last data plane, because proofs take a millisecond each, and a probe must
-    /// not wait for them.
+    /// Makes the acceptor on the last data plane's loop, because each authentication takes a millisecond and must not delay probes.
     private func makeAcceptor() -> Acceptor {
         let acceptor = Acceptor(
             local: configuration.identity, on: planes.last?.loop ?? loop,
@@ -167,13 +165,13 @@ final class ControlDriver: @unchecked Sendable {
         acceptor.loop.submit { acceptor.receive(connection) }
     }
 
-    /// From any thread.
+    /// Counts and reports a refused connection; from any thread.
     private func refused(_ reported: NodeEvent) {
         refusals.wrappingAdd(1, ordering: .relaxed)
         observer(reported)
     }
 
-    /// Tells the data planes that something waits in their outboxes, or that it is the turn of their orders; from any thread.
+    /// Wakes the data planes whose outboxes have new changes, or whose requests can now take a key lock; from any thread.
     func wake(_ outboxes: [Outbox], and waiters: [LockWaiter] = []) {
         for outbox in outboxes {
             planes[Int(outbox.number) % planes.count].post { $0.outboxWoke(outbox, at: $1, into: &$2) }
@@ -181,14 +179,14 @@ final class ControlDriver: @unchecked Sendable {
         for waiter in waiters { planes[waiter.plane].post { $0.resume(waiter, at: $1, into: &$2) } }
     }
 
-    /// Compares views with a member that places the slots otherwise; from any thread.
+    /// Compares membership views with a member whose placement differs from this node's; from any thread.
     func compareView(with dissenter: NodeAddress) {
         loop.submit { [weak self] in
             self?.driver?.run { $0.compareView(with: dissenter, at: $1, into: &$2) }
         }
     }
 
-    /// Gives a failed member up for good; from any thread.
+    /// Makes the cluster forget a failed member permanently; from any thread.
     func forget(memberNamed name: String) async -> Forgetting {
         await withCheckedContinuation { continuation in
             let isTaken = loop.submit { [self] in
@@ -200,18 +198,18 @@ final class ControlDriver: @unchecked Sendable {
         }
     }
 
-    /// Has the overview brought up to date; from any thread.
+    /// Schedules an update of ``overview``; from any thread.
     func publishSoon() { loop.submit { [weak self] in self?.publish() } }
 
     /// Leaves the cluster; from any thread.
     ///
-    /// Returns when the others know, or when `timeout` is over; that begins anew while the handoff gets on, up to the `limit`.
+    /// Returns when the other members know, or after `timeout`, which restarts while the handoff makes progress, up to `limit`.
     func leave(timeout: Duration, limit: Duration, isRestart: Bool) async {
         await withCheckedContinuation { continuation in
             let isTaken = loop.submit { [self] in
                 guard let driver else { return continuation.resume() }
                 if let first = onLeft {
-                    // Somebody asked already: both hear of the same end.
+                    // A leave is already in progress, so both callers wait for it to end.
                     onLeft = {
                         first()
                         continuation.resume()
@@ -231,7 +229,7 @@ final class ControlDriver: @unchecked Sendable {
                     if let end, loop.now < end { timer?.arm(at: end) } else { reportLeft() }
                 }
                 timer.arm(at: loop.now + timeout)
-                // It begins by placing the slots.
+                // Leaving begins by computing a placement, which is slow, so it runs at normal priority.
                 loop.withoutHurry {
                     driver.run {
                         $0.leave(
@@ -244,7 +242,7 @@ final class ControlDriver: @unchecked Sendable {
         }
     }
 
-    /// Tells everybody who waits that the node has left, or that it takes too long.
+    /// Resumes all callers of `leave`, because the node has left or the wait has ended.
     private func reportLeft() {
         let waiting = onLeft
         onLeft = nil
@@ -282,26 +280,26 @@ final class ControlDriver: @unchecked Sendable {
                 }
             }
         }
-        // Behind the ownership, which the planes must know first.
+        // This comes after the ownership change, which the data planes must see first.
         wake(effects.wokenOutboxes)
         let isRevised = effects.viewRevision > publishedRevision || effects.hasForgottenMembers
         guard !effects.changes.isEmpty || isRevised || effects.ownership != nil || onLeft != nil else {
             return
         }
-        // The machine is being driven right now; look at it afterwards.
+        // The state machine is in the middle of a step, so the overview is published afterwards.
         publishSoon()
     }
 
     private func noteRefusal(_ reason: SeedRefusal.Reason, by address: NodeAddress) {
-        // The machine may be driven right now.
+        // Deferred, because the state machine may be in the middle of a step.
         loop.submit { [weak self] in self?.driver?.run { node, _, _ in node.noteRefusal(reason, by: address) }
         }
     }
 
-    /// Looks a seed up, unless that is still being done: questions must not pile up while no name server answers.
+    /// Resolves a seed's host name unless a lookup is already running, so that lookups do not pile up while DNS is down.
     private func lookUp(_ seed: NodeAddress) {
         guard soughtSeeds.insert(seed).inserted else { return }
-        // The answer may come at once, while the machine is being driven.
+        // The result is deferred, because it may arrive synchronously, in the middle of a step of the state machine.
         loop.lookUp(seed) { targets in
             self.loop.submit { [weak self] in
                 guard let self else { return }
@@ -339,7 +337,7 @@ final class ControlDriver: @unchecked Sendable {
         if hasLeft { reportLeft() }
     }
 
-    /// Counts change all the time, so they are published now and then.
+    /// Publishes the counters, which change too often to be published at each change.
     private func publishStatistics() {
         guard let driver else { return }
         let (statistics, condition) = driver.inspect { ($0.membershipStatistics, $0.membershipCondition) }

@@ -12,7 +12,7 @@ package struct InitialMembers: Sendable {
         awaitedCount = max(0, minimumCount - 1)
     }
 
-    /// Takes note of the current view.
+    /// Updates the count from the number of members that are live now.
     package mutating func note(liveCount: Int) {
         if awaitedCount > 0 { awaitedCount = max(0, minimumCount - liveCount) }
     }

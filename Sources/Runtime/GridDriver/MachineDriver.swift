@@ -4,31 +4,31 @@ import GridNode
 import GridRuntime
 import GridTransport
 
-/// Drives one state machine on one loop: feeds it what happens, performs what it wants, wakes it when it is due.
+/// Drives one state machine on one loop: passes it events, performs its effects, and calls it at its deadlines.
 ///
 /// It decides nothing about the protocol. Confined to the thread of its loop. It lives until it is closed.
 final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendable {
     // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, which
     // `run` checks.
-    // Only the machine is checked for overlapping access: whatever could overlap on the rest begins by driving it.
+    // Only `machine` keeps its exclusivity checks: any overlapping access to the other properties would access `machine` first.
 
     let loop: EventLoop
     private let transport: LinkTransport
     private let timer: LoopTimer
     /// When the timer fires.
     @safe @exclusivity(unchecked) private var alarm = Instant.distantFuture
-    /// Whether it has fired late, and fires again after the sockets have been read.
+    /// Whether the timer fired late and was rearmed, so that the sockets are read first.
     private var hasPutOffAlarm = false
     private let clock = SystemClock()
     private let clusterTime: ClusterTime
     private var machine: Machine
-    /// What the machine wants and has not got yet.
+    /// The effects that the machine has emitted and that have not been performed yet.
     @safe @exclusivity(unchecked) private var effects = Machine.Effects()
-    /// What is being done for the machine; apart, because doing it can make something else happen to the machine.
+    /// The effects being performed; a separate buffer, because performing one can make the machine emit more.
     @safe @exclusivity(unchecked) private var performing = Machine.Effects()
     @safe @exclusivity(unchecked) private var isPerforming = false
     @safe @exclusivity(unchecked) private var hasMoreEffects = false
-    /// Performs what is not about connections.
+    /// Performs the effects other than link effects.
     private let performOthers: (inout Machine.Effects) -> Void
 
     /// Makes a driver on the current loop, which alone uses `transport` from now on.
@@ -55,7 +55,7 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
         }
         transport.onReceived = { [self] link, bytes in
             run { machine, now, effects in
-                // After a suspend no timer is overdue, so a peer's request can be the first thing that happens.
+                // After a suspend no timer is overdue, so a peer's request can be the first event; check for a stall before serving it.
                 replica.noteRunningIfDue(at: now.wall)
                 machine.receive(bytes, on: link, at: now, into: &effects)
             }
@@ -64,7 +64,7 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
             run { $0.receiveDatagram(bytes, on: link, at: $1, into: &$2) }
         }
         transport.onSent = { [self] link, byteCount in
-            // Nothing follows from it, so the machine need not be driven.
+            // This produces no effects, so it need not go through `run`.
             self.machine.links.outputLeft(link, byteCount: byteCount)
         }
         transport.onClosed = { [self] link, reason in
@@ -73,7 +73,7 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
     }
 
     private func reachedDeadline() {
-        // Timers run before sockets are read, so a busy thread would take answers that have come for missing.
+        // Timers run before sockets are read, so a busy thread would time out requests whose answers have already arrived.
         if !exchange(&hasPutOffAlarm, with: false), alarm != .distantFuture,
             loop.now > alarm + .milliseconds(10)
         {
@@ -87,9 +87,9 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
         loop.withoutHurry { run { $0.reachedDeadline(at: $1, into: &$2) } }
     }
 
-    /// Lets `event` happen to the machine, then performs its effects and sets the alarm.
+    /// Applies `event` to the machine, then performs its effects and arms the timer.
     ///
-    /// With `mayWait` that is left to the next call, which the caller has made sure of within this iteration.
+    /// With `mayWait`, those two steps are left to a later call, which the caller must guarantee within this loop iteration.
     @discardableResult
     func run<Result>(mayWait: Bool = false, _ event: (inout Machine, Moment, inout Machine.Effects) -> Result)
         -> Result
@@ -103,7 +103,7 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
 
     /// Hands over a connection whose hello was accepted.
     func accept(_ peer: AcceptedPeer, over connection: any HandedOverStream) {
-        // A connection that broke meanwhile is made again by the peer when it needs it.
+        // If the connection broke meanwhile, the peer reconnects when it needs to.
         guard let stream = try? connection.adopt(on: loop) else { return }
         let now = clusterTime.adjust(Moment(instant: loop.now, wall: clock.wall))
         let link = machine.accept(peer, at: now, into: &effects)
@@ -118,10 +118,9 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
         if byteCount > 0 { machine.links.offerDatagrams(upTo: byteCount, on: link) }
     }
 
-    /// Performs what the machine wants, and what it wants because of that.
+    /// Performs the pending effects, and any further effects that they cause.
     ///
-    /// Who learns that a request is answered may begin the next one at once; the call that is going on already then
-    /// performs the effects of both.
+    /// A completion handler may begin the next request at once. The nested call then returns, and the outer call performs its effects.
     private func performEffects() {
         hasMoreEffects = true
         guard !isPerforming else { return }
@@ -134,7 +133,7 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
             performing.removeAll()
         }
         isPerforming = false
-        // Nearly every deadline of a request becomes obsolete; one alarm for nothing costs less than moving it each time.
+        // Most request deadlines become obsolete, and one spurious wake-up costs less than moving the timer for each.
         guard let deadline = machine.nextDeadline, deadline < alarm else { return }
         alarm = deadline
         timer.arm(at: deadline)
@@ -151,11 +150,11 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
     }
 }
 
-/// What a driver needs of a state machine beside its links.
+/// The requirements that a driver has of a state machine, in addition to those of `LinkOwner`.
 protocol DrivenMachine: LinkOwner, ~Copyable where Effects: DrivenEffects {
     var replica: Replica { get }
     var nextDeadline: Instant? { mutating get }
-    /// Whether what is due at `now` takes so long that others should not have to wait for it.
+    /// Whether the work that is due at `now` is slow enough that the thread should drop to normal priority for it.
     func isToTakeLong(at now: Instant) -> Bool
     mutating func reachedDeadline(at now: Moment, into effects: inout Effects)
 }

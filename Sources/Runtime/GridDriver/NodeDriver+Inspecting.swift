@@ -5,7 +5,7 @@ package import GridReplication
 import GridRuntime
 
 extension NodeDriver {
-    /// What each owner of `key` holds at the moment, in the order in which they are asked; nothing is repaired.
+    /// Reads each owner's current replica of `key`, in placement order, without repairing any.
     package func copies(of key: [UInt8]) async -> [(owner: NodeID, answer: CacheAnswer)] {
         let ownership = replica.ownership
         var copies: [(owner: NodeID, answer: CacheAnswer)] = []

@@ -3,14 +3,14 @@ private import GridRuntime
 extension NodeDriver {
     private var allLoops: [EventLoop] { loops.loops + [controlLoop, upkeep.loop] }
 
-    /// For each thread the longest time lately for which it did not return to its sockets and timers.
+    /// The longest recent stall of each thread: the time for which it did not return to its sockets and timers.
     package var longestStalls: [(thread: String, duration: Duration)] {
         allLoops.map { ($0.name, $0.longestStall) }
     }
 
-    /// Whether every thread of the node does what it is asked to within `limit`.
+    /// Whether every event loop of the node runs a submitted job within `limit`.
     ///
-    /// It depends on no other member: a node that is cut off is alive.
+    /// The check involves no other member, so a partitioned node counts as alive.
     package func isAlive(within limit: Duration) async -> Bool {
         let (beats, beat) = AsyncStream.makeStream(of: Void.self)
         let loops = allLoops

@@ -19,7 +19,7 @@ private import Synchronization
 /// Everything here may be called from any thread, unless it says otherwise.
 package final class NodeDriver: Sendable {
     package let replica: Replica
-    /// Those of the data planes.
+    /// The event loops of the data planes.
     package let loops: EventLoopGroup
     /// One for each loop, in the order of the loops.
     package let planes: [PlaneDriver]
@@ -31,7 +31,7 @@ package final class NodeDriver: Sendable {
 
     private let configuration: RuntimeConfiguration
     private let listener: any PeerListener
-    /// Shared with no data plane: a thread that a transfer keeps busy has to wait for a processor, and so would a probe.
+    /// The control plane's own loop; on a thread that is busy with transfers, a probe would have to wait for a processor.
     let controlLoop = EventLoop(name: "grid-control", runsPromptly: true)
     let upkeep: UpkeepDriver
     private let control: ControlDriver
@@ -47,7 +47,7 @@ package final class NodeDriver: Sendable {
         case stopped
     }
 
-    /// Claims the port and reserves what the node needs; nothing runs yet.
+    /// Binds the port and allocates the node's resources, without starting any thread.
     ///
     /// When the configured port is 0, the node is known by the port that the system picked.
     ///
@@ -134,24 +134,24 @@ package final class NodeDriver: Sendable {
         controlLoop.submit { control.start(replica: replica, on: listener) }
     }
 
-    /// Whether the node proves to its peers that it is a member, and demands the same of them.
+    /// Whether the node and its peers authenticate each other.
     package var provesMembership: Bool { configuration.carrier.provesMembership }
 
     /// When the certificate that the node shows its peers expires; `nil` when it shows none.
     package var certificateExpiry: WallTime? { configuration.carrier.certificateExpiry }
 
-    /// Reads the files again that the node proves its membership with; connections that stand go on.
+    /// Reloads the certificate or secret files; established connections are not affected.
     ///
-    /// - Throws: ``CredentialProblem`` when they cannot be used; the node keeps what it has.
+    /// - Throws: ``CredentialProblem`` when the files cannot be used; the node keeps its current credentials.
     package func reloadCredentials() throws(CredentialProblem) {
         try configuration.carrier.reloadCredentials()
     }
 
     // MARK: Requests
 
-    /// Carries a request out on whichever loop has its turn, where `completion` runs, or at once if this node can decide it.
+    /// Executes a request and calls `completion`: at once for a change that needs no other node, otherwise on the next loop in turn.
     ///
-    /// Peers that are asked for it hear of ``TraceContext/ofTask``.
+    /// Requests to peers carry ``TraceContext/ofTask``.
     package func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void) {
         if request.isUpdate, let answer = performLocally(request, at: replica.wall) {
             return completion(answer)
@@ -164,7 +164,7 @@ package final class NodeDriver: Sendable {
         if !isTaken { completion(.failed(.shuttingDown)) }
     }
 
-    /// Asks the cluster about all keys on whichever loop has its turn; `completion` runs there.
+    /// Runs a cluster-wide query on the next loop in turn, and calls `completion` there.
     package func perform(
         _ clusterQuery: ClusterQuery,
         _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
@@ -178,7 +178,7 @@ package final class NodeDriver: Sendable {
         planes[Int(turn.wrappingAdd(1, ordering: .relaxed).oldValue % UInt(planes.count))]
     }
 
-    /// Carries a request out on the calling thread, if no other node has a part in it; of a read the caller needs only `part`.
+    /// Executes a request on the calling thread if it needs no other node; `part` is the part of the value that a read needs.
     ///
     /// - Returns: `nil`, having done nothing, when a data plane has to do it.
     package func performLocally(_ request: CacheRequest, part: ValuePart = .whole, at wall: WallTime)
@@ -190,14 +190,14 @@ package final class NodeDriver: Sendable {
         return Executor(replica).answer(request, part: part, at: wall, waking: &woken)
     }
 
-    /// Stores a value on the calling thread without copying it first, if no other copy is needed before it is acknowledged.
+    /// Stores a value on the calling thread without copying it first, if the write concern needs no other replica.
     ///
     /// - Returns: the version of the write, or `nil`, having done nothing, when a data plane has to do it.
     package func storeLocally(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?, _ concern: WriteConcern
     ) throws(OperationFailure) -> Version? {
         let wall = replica.wall
-        // A time that has passed makes it a deletion.
+        // An expiry in the past turns the write into a delete, which this fast path does not handle.
         guard expiry.map({ $0 > wall }) ?? true else { return nil }
         var woken: [Outbox] = []
         let write = beginLocalWrite()
@@ -208,9 +208,9 @@ package final class NodeDriver: Sendable {
             waking: &woken)
     }
 
-    /// Whether notices wait for the writes that other threads than the loops are making.
+    /// Sets whether published messages wait for the writes in progress on threads other than the event loops.
     ///
-    /// That is needed while a notice can come from within the store, before its write has reached the outboxes.
+    /// That is needed while the store itself can emit a keyspace notification, before the write has reached the outboxes.
     package func trackLocalWrites(_ isNeeded: Bool) { tracksLocalWrites.store(isNeeded, ordering: .relaxed) }
 
     @inline(__always)
@@ -224,10 +224,10 @@ package final class NodeDriver: Sendable {
         control.wake(woken)
     }
 
-    /// Tells those who send the changes of these outboxes that there are some.
+    /// Notifies the data planes that serve these outboxes of new changes.
     package func wake(_ outboxes: [Outbox]) { control.wake(outboxes) }
 
-    // MARK: What is known
+    // MARK: State
 
     /// The members and the state of this node, as of the last change.
     package var overview: NodeOverview { control.overview }
@@ -235,7 +235,7 @@ package final class NodeDriver: Sendable {
     /// Why the node does not serve although it was started.
     package var failure: SocketError? { control.failure }
 
-    /// How many strangers were turned down.
+    /// How many inbound connections were refused.
     package var refusedStrangerCount: UInt64 { control.refusedStrangerCount }
 
     /// Whether the node was stopped.
@@ -243,22 +243,22 @@ package final class NodeDriver: Sendable {
         life.withLock { if case .stopped = $0 { true } else { false } }
     }
 
-    /// Has `observer` called, on the control plane's loop, with everything that changes among the members from now on.
+    /// Registers `observer` for all future membership changes; it is called on the control plane's loop.
     package func observeMembers(_ observer: @escaping @Sendable (MemberChange) -> Void) {
         control.observeMembers(observer)
     }
 
-    /// Has `observer` called, on the control plane's loop, whenever the members, the ownership or the readiness may have changed.
+    /// Registers `observer`, which is called on the control plane's loop whenever members, placement or readiness may have changed.
     package func observeOverview(_ observer: @escaping @Sendable () -> Void) {
         control.observeOverview(observer)
     }
 
-    /// Has `observer` called, on any loop, with every message to a channel that any member publishes from now on.
+    /// Registers `observer` for all future channel messages from any member; it may be called on any loop.
     package func observeChannels(_ observer: @escaping @Sendable (ChannelMessage) -> Void) {
         channels.observe(observer)
     }
 
-    /// Gives a message to the observers at all members, at most once and after the writes before it.
+    /// Delivers a message to the observers on all members, at most once and after the writes that preceded it.
     package func publish(_ message: ChannelMessage) {
         // Always the same plane, which keeps the messages in order.
         planes[0].loop.submit { [plane = planes[0]] in plane.publish(message) }
@@ -269,7 +269,7 @@ package final class NodeDriver: Sendable {
     /// - Returns: `false` when the node was stopped, or the task cancelled, before that.
     package func waitUntilReady() async -> Bool { await control.readiness.wait() }
 
-    /// Has all members give a failed one up for good, so that they keep no tombstones for it.
+    /// Makes all members forget a failed member permanently, so that they keep no tombstones for it.
     package func forget(memberNamed name: String) async -> Forgetting {
         await control.forget(memberNamed: name)
     }
@@ -285,16 +285,16 @@ package final class NodeDriver: Sendable {
         return .seconds(1 + max(statistics.arenaByteCount / rate, statistics.liveEntryCount / entryRate))
     }
 
-    // MARK: End
+    // MARK: Shutdown
 
-    /// Leaves the cluster: tells the others, and returns when they know or `timeout` is over.
+    /// Leaves the cluster gracefully, and returns when the other members know or `timeout` has passed.
     ///
-    /// While the handoff gets on, the timeout begins anew, up to the `limit`. If all members leave and keep snapshots, they save one instead.
+    /// The timeout restarts while the handoff makes progress, up to `limit`. If all members leave and use snapshots, they save one instead.
     package func leave(timeout: Duration, limit: Duration = .zero) async {
         await leave(timeout: timeout, limit: limit, isRestart: false)
     }
 
-    /// The same; a restart leaves the slots to their other owners, which have to be synced.
+    /// Leaves the cluster; with `isRestart`, slots that have other owners are not handed off, so those owners must be synced.
     package func leave(timeout: Duration, limit: Duration, isRestart: Bool) async {
         let isRunning = life.withLock { if case .running = $0 { true } else { false } }
         guard isRunning, case .handOff(let extraTime) = await snapshots?.close() ?? .handOff(extraTime: .zero)
@@ -304,9 +304,9 @@ package final class NodeDriver: Sendable {
         await snapshots?.noteDeparture()
     }
 
-    /// Ends all loops.
+    /// Stops all loops.
     ///
-    /// What is under way fails. Repeated calls do nothing.
+    /// Requests in flight fail. Repeated calls do nothing.
     ///
     /// - Precondition: the caller is not on one of the loops.
     package func stop() {
@@ -332,7 +332,7 @@ package final class NodeDriver: Sendable {
 }
 
 extension LinkIdentity {
-    /// The same node at another port, and named after it if asked to.
+    /// This identity with another port; with `isRenamed`, the node is named after its new address.
     fileprivate func at(port: UInt16, renaming isRenamed: Bool) -> LinkIdentity {
         guard let address = NodeAddress(host: address.host, port: port) else {
             preconditionFailure("the host \(address.host) was valid before")

@@ -6,7 +6,7 @@ package import GridRuntime
 package import GridSnapshot
 package import GridTransport
 
-/// Something that an operator wants to read about.
+/// An event that a node reports for the log.
 package enum NodeEvent: Hashable, Sendable {
     /// The node listens and looks for its cluster.
     case started
@@ -14,27 +14,27 @@ package enum NodeEvent: Hashable, Sendable {
     case ready(memberCount: Int)
     /// The view of the cluster changed.
     case changed(MemberChange)
-    /// A connection of a stranger was turned down.
+    /// An inbound connection was refused during its handshake.
     case refused(RefusedStranger)
-    /// A connection came to nothing because one end does not trust the other.
+    /// A connection failed because one end does not trust the other.
     case distrusted(DistrustedPeer)
     /// A peer is set to another transport protocol than this node.
     case foreign(ForeignPeer)
-    /// A connection was turned away unheard: too many strangers are at the door, or too many connections of its address.
+    /// An inbound connection was dropped, because too many handshakes are pending or its address has too many connections.
     case crowded(NodeAddress?)
-    /// A peer has to wait in the kernel, because the system refused a descriptor for it.
+    /// An inbound connection could not be accepted yet, because the system refused a descriptor for it.
     case notAccepted(SocketError)
-    /// A peer asked for something for a client that traces its requests.
+    /// A peer sent a request on behalf of a client that traces its requests.
     case traced(TracedRequest)
-    /// There is trouble with a connection to a peer.
+    /// A link to a peer was refused by either end, or delivered corrupt data.
     case troubled(LinkReport)
-    /// The node leaves, and another one does not get everything that it should have.
+    /// The node is leaving, and could not complete its handoff to one owner.
     case unfinished(UnfinishedHandoff)
-    /// The node has begun to refuse copies because it is full and may not evict, or has them all again.
+    /// The node has begun to refuse replicas because it is full and may not evict (`true`), or has all of them again (`false`).
     case lacksCopies(Bool)
-    /// So many slots were sent whole since the last report, because an older member could not compare them.
+    /// This many slots were sent whole since the last report, because a member of an older release could not compare them.
     case uncompared(slotCount: UInt64)
-    /// The wall clock is behind the cluster's, and the node adds so much to it; zero when that has ended.
+    /// The wall clock is behind the cluster's, so the node adds this correction; zero means that the clock has caught up.
     case clockCorrected(by: Duration)
     /// The node stays unready instead of founding a cluster, because a seed refuses it.
     case keptOut(SeedRefusal)
@@ -43,11 +43,11 @@ package enum NodeEvent: Hashable, Sendable {
     case failed(SocketError)
 }
 
-/// Somebody who connected and is no member of this cluster.
+/// An inbound connection that was refused during its handshake.
 package struct RefusedStranger: Hashable, Sendable {
     /// Why the connection was turned down.
     package var refusal: LinkRefusal
-    /// What the stranger said of itself, if that could be read; nothing proves it.
+    /// The identity that the peer claimed, if it could be read; it is unverified.
     package var claimedIdentity: LinkIdentity?
     /// The other end of the connection.
     package var remoteAddress: NodeAddress?
@@ -65,9 +65,9 @@ package struct RefusedStranger: Hashable, Sendable {
     }
 }
 
-/// What is known of the cluster, as of the last change.
+/// This node's view of the cluster, as of the last change.
 package struct NodeOverview: Hashable, Sendable {
-    /// Everybody who is known, in the order of their identities; this node included.
+    /// All known members, including this node, ordered by identity.
     package var members: [Member] = []
     package var isReady = false
     package var refusal: SeedRefusal?

@@ -7,7 +7,7 @@ package import GridRuntime
 package import GridStore
 import GridTransport
 
-/// One data plane on its loop, as the code of that loop uses it.
+/// The interface through which code on an event loop uses that loop's data plane.
 ///
 /// Confined to the thread of its loop.
 package final class PlaneDriver: @unchecked Sendable {
@@ -17,9 +17,9 @@ package final class PlaneDriver: @unchecked Sendable {
     /// The loop that serves the plane.
     package let loop: EventLoop
     @safe @exclusivity(unchecked) private var driver: MachineDriver<DataPlane>?
-    /// Whether the plane is driven at the end of this iteration in any case.
+    /// Whether a call of the plane is already scheduled for the end of this iteration.
     @safe @exclusivity(unchecked) private var isGathering = false
-    /// The keys name the operations.
+    /// The operations in flight; the key of each is its `OperationID`.
     @safe @exclusivity(unchecked) private var waiting = GenerationalTable<Waiter>()
     private let gate: RequestGate
     private var gateTimer: LoopTimer?
@@ -27,7 +27,7 @@ package final class PlaneDriver: @unchecked Sendable {
         [ClusterQueryID: (writes: Bool, completion: (Result<ClusterQueryResults, OperationFailure>) -> Void)] =
             [:]
 
-    /// Who waits for an answer.
+    /// The receiver of the answer to an operation in flight.
     private struct Waiter: @unchecked Sendable {
         // `@unchecked Sendable`: it never leaves the thread of the loop.
         let receiver: any AnswerReceiver
@@ -44,13 +44,13 @@ package final class PlaneDriver: @unchecked Sendable {
         func receive(_ answer: consuming CacheAnswer, for ticket: Int) { body(answer) }
     }
 
-    /// `byteLimit` is what large requests may have under way.
+    /// `byteLimit` limits the total size of the large requests in flight.
     init(on loop: EventLoop, _ configuration: DataPlaneConfiguration, byteLimit: Int) {
         self.loop = loop
         gate = RequestGate(for: configuration, byteLimit: byteLimit)
     }
 
-    /// Begins on the loop's thread.
+    /// Starts the data plane; call it on the loop's thread.
     func start(
         _ plane: consuming DataPlane, over transport: LinkTransport, channels: ChannelFeed,
         upkeep: UpkeepDriver,
@@ -83,16 +83,16 @@ package final class PlaneDriver: @unchecked Sendable {
 
     var machine: MachineDriver<DataPlane>? { driver }
 
-    /// Lets an event happen to the plane soon; from any thread.
+    /// Schedules `event` to be applied to the plane on its loop; from any thread.
     func post(_ event: @escaping @Sendable (inout DataPlane, Moment, inout DataPlaneEffects) -> Void) {
         let job: @Sendable () -> Void = { self.driver?.run(event) }
-        // A loop that woke itself would pay three system calls for it.
+        // On the loop's own thread, `submit` would waste three system calls on a wake-up.
         if loop.isCurrent { loop.runAtIterationEnd(job) } else { loop.submit(job) }
     }
 
-    /// Carries a request out, and calls `completion` on this thread: at once when this node can answer by itself.
+    /// Executes a request, and calls `completion` on this thread, at once if this node can answer by itself.
     ///
-    /// Of a read the caller needs only `part`. While the plane has enough under way, the request waits for its turn.
+    /// `part` is the part of the value that a read needs. While too many requests are in flight, this one waits at the `RequestGate`.
     package func perform(
         _ request: CacheRequest, part: ValuePart = .whole, tracedBy trace: TraceContext? = nil,
         isUrgent: Bool = false, _ completion: @escaping (CacheAnswer) -> Void
@@ -122,10 +122,10 @@ package final class PlaneDriver: @unchecked Sendable {
         gateTimer?.arm(at: next)
     }
 
-    /// Carries out the requests that `feed` hands over; `source` gets no answer before `feed` has returned.
+    /// Executes the requests that `feed` offers; `source` gets no answer before `feed` has returned.
     ///
-    /// `feed` stops at the first refusal; ``RequestSource/resumeRequests()`` follows then. `source` has to offer a postponed request
-    /// again.
+    /// `feed` must stop at the first refused request, and ``RequestSource/resumeRequests()`` is called when there is room again. `source`
+    /// must offer a postponed request again.
     package func perform(for source: any RequestSource, _ feed: (RequestOffer) -> Void) {
         guard let driver else {
             var tickets: [Int] = []
@@ -156,7 +156,7 @@ package final class PlaneDriver: @unchecked Sendable {
         if let obstacle { gate.wait(in: obstacle, isUrgent: source.isLight) { source.resumeRequests() } }
     }
 
-    /// Reads what one owner holds of a key, and calls `completion` on this thread.
+    /// Reads one owner's replica of a key, and calls `completion` on this thread.
     func inspect(
         _ key: [UInt8], at owner: UInt16, in ownership: Ownership,
         _ completion: @escaping (CacheAnswer) -> Void
@@ -172,34 +172,34 @@ package final class PlaneDriver: @unchecked Sendable {
         _ start: (inout DataPlane, OperationID, Moment, inout DataPlaneEffects) -> BegunOperation
     ) {
         guard let driver else { return waiter.receiver.receive(.failed(.shuttingDown), for: waiter.ticket) }
-        // Before the effects are performed, which may complete the operation already.
+        // Register the waiter first, because performing the effects may already complete the operation.
         let id = OperationID(rawValue: waiting.insert(waiter).rawValue)
         let begun = driver.run(mayWait: isGathering) { plane, now, effects in start(&plane, id, now, &effects)
         }
         if case .answered(let answer) = begun { complete(id, with: answer) }
     }
 
-    /// Asks the cluster about all keys, and calls `completion` on this thread.
+    /// Runs a cluster-wide query, and calls `completion` on this thread.
     package func perform(
         _ clusterQuery: ClusterQuery,
         _ completion: @escaping (Result<ClusterQueryResults, OperationFailure>) -> Void
     ) {
         guard let driver else { return completion(.failure(.shuttingDown)) }
         driver.run { plane, now, effects in
-            // Before the effects are performed, which may bring the answer already.
+            // Register the completion here, because performing the effects may already deliver the answer.
             waitingForQueries[plane.begin(clusterQuery, at: now, into: &effects)] = (
                 clusterQuery.isUpdate, completion
             )
         }
     }
 
-    /// Gives a message to all members, this one included, or only to `receiver`, at most once and after the writes before it.
+    /// Delivers a message to all members including this one, or only to `receiver`, at most once and after the preceding writes.
     package func publish(_ message: ChannelMessage, to receiver: NodeID? = nil) {
         driver?.run { plane, now, effects in _ = plane.publish(message, to: receiver, at: now, into: &effects)
         }
     }
 
-    /// The same for a sender who can wait: `completion` is called on this thread as soon as it may publish more.
+    /// Publishes messages with backpressure: `completion` is called on this thread as soon as the caller may publish more.
     package func publish(_ messages: [ChannelMessage], _ completion: @escaping () -> Void) {
         var isCongested = false
         driver?.run { plane, now, effects in
@@ -221,10 +221,9 @@ package final class PlaneDriver: @unchecked Sendable {
         }
     }
 
-    /// What the plane has done so far.
     package var statistics: DataPlaneStatistics { driver?.inspect { $0.statistics } ?? DataPlaneStatistics() }
 
-    /// Fails what is under way, and ends.
+    /// Closes the plane, and fails the requests in flight.
     func close() {
         driver?.close()
         driver = nil
@@ -241,7 +240,7 @@ package final class PlaneDriver: @unchecked Sendable {
         }
     }
 
-    /// Has the open request batches sent at the end of the iteration.
+    /// Schedules the open request batches to be sent at the end of the iteration.
     private func gather() {
         isGathering = true
         loop.runAtIterationEnd { [self] in
@@ -257,15 +256,15 @@ package final class PlaneDriver: @unchecked Sendable {
     }
 }
 
-/// Has requests in a row, which a plane takes as it has room.
+/// A source of pipelined requests, which a data plane takes as it has room.
 package protocol RequestSource: AnswerReceiver {
-    /// Whether the request that was refused is its only one; it then overtakes those that have more.
+    /// Whether the refused request is the source's only one, in which case it overtakes sources with pipelines.
     var isLight: Bool { get }
-    /// The plane has room for the request that it has refused.
+    /// Called when the plane has room for the request that it refused.
     func resumeRequests()
 }
 
-/// A request with bytes of its own, which begins again when it is postponed.
+/// A request that owns its bytes, so that it can be retried when an owner postpones it.
 private final class Call: AnswerReceiver {
     let request: CacheRequest
     let part: ValuePart
@@ -292,13 +291,13 @@ private final class Call: AnswerReceiver {
 }
 
 extension CacheRequest {
-    /// Such a request must not wait at the gate: the requests under way may be waiting for its locks.
+    /// Whether the request uses key locks, and so must bypass the gate, because requests in flight may be waiting for those locks.
     fileprivate var usesLocks: Bool {
         if case .transaction(let transaction, _) = self { transaction.locking != nil } else { false }
     }
 }
 
-/// Takes the answers to requests, on the thread of the plane's loop.
+/// Receives the answers to requests, on the thread of the plane's loop.
 package protocol AnswerReceiver: AnyObject {
     func receive(_ answer: consuming CacheAnswer, for ticket: Int)
 }

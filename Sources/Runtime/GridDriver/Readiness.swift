@@ -39,10 +39,10 @@ final class Readiness: Sendable {
         }
     }
 
-    /// Lets everybody through, now and later; without effect once closed.
+    /// Makes all current and future waits return `true`; it has no effect after ``close()``.
     func open() { finish(.open) }
 
-    /// Turns everybody away, now and later; without effect on those who were let through.
+    /// Makes all current and future waits return `false`, even if the gate was open.
     func close() { finish(.closed) }
 
     private func finish(_ outcome: Outcome) {

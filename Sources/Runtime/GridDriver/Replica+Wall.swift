@@ -3,20 +3,20 @@ package import GridNode
 import GridRuntime
 
 extension Replica {
-    /// The time that this node goes by: the machine's wall clock, unless that is behind the cluster's.
+    /// The node's wall time: the machine's wall clock, corrected if it is behind the cluster's.
     package var wall: WallTime {
         let wall = clusterTime.isFollowed ? clusterWall() : SystemClock().wall
         noteRunningIfDue(at: wall)
         return wall
     }
 
-    /// A thread is about to act by the time `wall`.
+    /// Checks for a stall if a check is due; call it before acting on the time `wall`.
     @inline(__always)
     func noteRunningIfDue(at wall: WallTime) {
         if stalls.isDue(at: wall) { noteRunning(at: wall) }
     }
 
-    /// Notices whether the process or the whole machine has stood still since the last call.
+    /// Detects whether the process or the whole machine was paused since the last call.
     @inline(never)
     private func noteRunning(at wall: WallTime) {
         let clock = SystemClock()

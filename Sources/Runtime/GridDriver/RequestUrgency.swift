@@ -1,4 +1,4 @@
-/// Marks the tasks whose requests keep a lease, and so must not wait behind a backlog.
+/// Marks the tasks whose requests must not wait behind a backlog, because a lease depends on them.
 package struct RequestUrgency {
     @TaskLocal package static var isUrgent = false
 }

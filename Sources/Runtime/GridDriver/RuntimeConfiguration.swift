@@ -5,11 +5,11 @@ package import GridSnapshotFormat
 package import GridStore
 package import GridTransport
 
-/// What a running node needs to know beside the protocol.
+/// The configuration of a running node: that of the protocols and the store, plus threads and sockets.
 package struct RuntimeConfiguration: Sendable {
     package var node: NodeConfiguration
     package var store: StoreConfiguration
-    /// What connects the members.
+    /// The transport between members: TCP or QUIC.
     package var carrier: any Carrier = TCPCarrier()
     /// Where the node listens; port 0 lets the system pick.
     package var bindAddress: NodeAddress

@@ -7,7 +7,7 @@ import GridReplication
 import GridRuntime
 import GridSnapshot
 
-/// Runs the snapshots of a node: their files and requests on threads of their own, which may block.
+/// Runs a node's snapshot work, with the blocking file and S3 operations on dedicated threads.
 struct SnapshotDriver: SnapshotHost {
     let replica: Replica
     let identity: LinkIdentity
@@ -23,7 +23,7 @@ struct SnapshotDriver: SnapshotHost {
     var workerCount: Int { workers.count }
 
     func sleep(for duration: Duration) async {
-        // A cancelled task that shuts its member down must still wait.
+        // The inner task ignores cancellation, because a cancelled task that shuts its member down must still wait.
         await Task { try? await Task.sleep(for: duration) }.value
     }
 
@@ -41,7 +41,7 @@ struct SnapshotDriver: SnapshotHost {
 
     func findings(of clusterQuery: ClusterQuery) async -> ClusterQueryResults? {
         await withCheckedContinuation { continuation in
-            // A failed survey is repeated by whoever asks.
+            // The error is dropped, because the caller repeats a failed query.
             let isTaken = plane.loop.submit {
                 plane.perform(clusterQuery) { continuation.resume(returning: try? $0.get()) }
             }
@@ -71,7 +71,7 @@ extension SnapshotDriver {
     }
 }
 
-/// How many jobs each worker has, so that none waits behind a request that hangs while another worker is idle.
+/// Counts the jobs of each worker, so that no job waits behind a hung request while another worker is idle.
 private final class WorkerLoads: Sendable {
     private let counts = Locked<[Int]>([])
 

@@ -4,28 +4,28 @@ import GridNode
 import GridRuntime
 import GridStore
 
-/// The background work of a node on its loop: the steps of the ``Upkeep`` and of the sweep, in turns of a millisecond.
+/// Runs a node's ``Upkeep`` jobs and the sweep for expired entries on their own loop, in time slices (turns) of a millisecond.
 ///
 /// Confined to the thread of its loop, except where it says otherwise.
 final class UpkeepDriver: @unchecked Sendable {
     // `@unchecked Sendable`: `wall` is synchronised; every other use happens on the loop's thread.
 
-    /// So long after a sweep through all of the store began, the next one is due.
+    /// The time from the start of one full sweep of the store to the start of the next.
     private static let sweepInterval = Duration.seconds(1)
     /// How many entries a step of the sweep looks at.
     private static let sweepBudget = 512
-    /// For how long steps are made one after the other.
+    /// The length of a turn, in which steps run back to back.
     private static let turn = Duration.milliseconds(1)
-    /// The same once the next sweep is due: entries then expire faster than they are removed.
+    /// The length of a turn once the next sweep is overdue, which means that entries expire faster than they are removed.
     private static let overdueTurn = Duration.milliseconds(4)
-    /// For how long requests have the CPU and the store's locks after a turn.
+    /// The pause after a turn, which leaves the CPU and the store's locks to requests.
     private static let pause = Duration.microseconds(500)
 
     let loop = EventLoop(name: "grid-upkeep")
 
     private let replica: Replica
     private let planes: [PlaneDriver]
-    /// The time that the sweep goes by.
+    /// The wall time by which the sweep decides what has expired.
     private let wall = Locked(WallTime(milliseconds: 0))
     private var timer: LoopTimer?
     private var sweepDueAt = Instant.zero
@@ -36,7 +36,7 @@ final class UpkeepDriver: @unchecked Sendable {
         self.planes = planes
     }
 
-    /// From any thread.
+    /// Schedules the first sweep; from any thread.
     func start() {
         loop.submit { [self] in
             let timer = LoopTimer(on: loop)
@@ -47,7 +47,7 @@ final class UpkeepDriver: @unchecked Sendable {
         }
     }
 
-    /// Lets the sweep go by a later time; from any thread.
+    /// Advances the wall time that the sweep uses; from any thread.
     func advance(to time: WallTime) { wall.withLock { $0 = time } }
 
     /// Begins a turn if a plane has added work; from any thread.
@@ -72,7 +72,7 @@ final class UpkeepDriver: @unchecked Sendable {
         timer.arm(at: hasJobs || isSweeping ? now + Self.pause : max(sweepDueAt, now + Self.pause))
     }
 
-    /// Returns `false` when there is no job.
+    /// Runs one step of an upkeep job; returns `false` if there is no job.
     private func stepJob() -> Bool {
         guard let step = replica.upkeep.step(at: replica) else { return false }
         if case .compared(let result) = step {

@@ -3,12 +3,12 @@ import GridTLS
 import GridTransport
 
 extension LogEvent {
-    /// What an operator can do about a node that calls itself otherwise than its certificate does.
+    /// The advice to the operator when a node's name does not match its certificate.
     static let certificateRemedy =
         "issue the node a certificate for the URI gridcache://CLUSTER/NODE, using its cluster_name and "
         + "local_node_id"
 
-    /// The line for a connection that came to nothing because one end does not trust the other.
+    /// The line for a connection that failed because one end does not trust the other.
     init(_ peer: DistrustedPeer) {
         let failure = peer.failure
         var event = LogEvent(.warn, "link.distrusted").with("reason", Self.reason(of: failure.problem))
@@ -20,7 +20,7 @@ extension LogEvent {
             .with("remedy", Self.remedy(for: failure.problem, ofPeer: !failure.isVerdictOfPeer))
     }
 
-    /// What such a connection has in common with others; the port of a stranger is another one each time.
+    /// The key by which repeated lines are suppressed; it omits the port, which differs for each inbound connection.
     static func repeatedKind(of peer: DistrustedPeer) -> String {
         let judge = peer.failure.isVerdictOfPeer ? "distrusted by" : "distrusted"
         return "\(judge) \(reason(of: peer.failure.problem)) \(peer.address?.host ?? "")"
@@ -40,7 +40,7 @@ extension LogEvent {
         }
     }
 
-    /// What an operator can do; `isOfPeer` tells whose certificate it is about.
+    /// The advice to the operator; `isOfPeer` is whether the certificate in question is the peer's or this node's.
     private static func remedy(for problem: TLSFailure.Problem, ofPeer isOfPeer: Bool) -> String {
         let owner = isOfPeer ? "the peer" : "this node"
         return switch problem {

@@ -6,7 +6,7 @@ import GridNode
 import GridTransport
 
 extension LogEvent {
-    /// The line for something that the node reports, or `nil` when it is told elsewhere.
+    /// The log line for a node event, or `nil` if the event is logged elsewhere.
     init?(_ reported: NodeEvent) {
         switch reported {
         case .started, .failed: return nil
@@ -73,7 +73,7 @@ extension LogEvent {
         }
     }
 
-    /// The line for a node that begins to serve although it has found nobody.
+    /// The line for a node that begins to serve although no seed has replied.
     package init(aloneWithSeeds seeds: [NodeAddress]) {
         self = LogEvent(.warn, "node.alone").with(
             "seeds", seeds.map { "\($0)" }.joined(separator: ",")
@@ -84,7 +84,7 @@ extension LogEvent {
         )
     }
 
-    /// The line for a node that the others have given up too often.
+    /// The line for a node that is in hold-down because it was declared dead too often.
     package init(heldDown member: Member) {
         self = LogEvent(.warn, "node.held_down").with("node", member.id.name).with(
             "reason",
@@ -92,11 +92,11 @@ extension LogEvent {
         )
     }
 
-    /// What an event has in common with those that are not worth a line each, or `nil` when all of them are.
+    /// The key by which repetitions of an event are suppressed, or `nil` if every occurrence is logged.
     static func repeatedKind(of reported: NodeEvent) -> String? {
         switch reported {
         case .refused(let stranger):
-            // The port is another one each time.
+            // The key omits the port, which differs for each connection.
             return "refused \(reason(of: stranger.refusal)) \(stranger.remoteAddress?.host ?? "")"
         case .troubled(let report):
             switch report.trouble {
@@ -145,7 +145,7 @@ extension LogEvent {
 
     private static func text(of version: ProtocolVersion) -> String { "\(version.major).\(version.minor)" }
 
-    /// What an operator can do about a seed or member that will not have this node.
+    /// The advice to the operator when a link to a seed or member is refused.
     private static func remedy(for refusal: LinkRefusal, _ report: LinkReport) -> String {
         let address = report.address
         return switch refusal {
@@ -193,7 +193,7 @@ extension LogEvent {
         return event
     }
 
-    /// What an operator can do about settings that differ; all of them, when it is not known which do.
+    /// The advice to the operator about settings that differ; it names all candidates if `conflict` is `nil`.
     private static func remedy(for conflict: SettingsConflict?) -> String {
         let settings = conflict?.differences.map(\.setting) ?? SettingsConflict.Setting.allCases
         let names = settings.map { setting in

@@ -4,7 +4,7 @@ import GridSnapshot
 import GridSnapshotFormat
 
 extension LogEvent {
-    /// The line for what the snapshots of a node report, or `nil` when it is told elsewhere.
+    /// The log line for a snapshot event, or `nil` if the event is logged elsewhere.
     init?(_ event: SnapshotEvent) {
         switch event {
         case .opened: return nil

@@ -1,7 +1,7 @@
 package import GridIdentity
 package import GridReplication
 
-/// Something worth a line in the log.
+/// A structured log entry.
 package struct LogEvent: Hashable, Sendable {
     /// A value of a field.
     package enum Value: Hashable, Sendable {
@@ -13,7 +13,7 @@ package struct LogEvent: Hashable, Sendable {
     package let level: LogLevel
     /// What happened, as `subject.verb`.
     package let name: String
-    /// The particulars, in the order in which they are written.
+    /// The fields, in the order in which they are written.
     package private(set) var fields: [(name: String, value: Value)] = []
 
     package init(_ level: LogLevel, _ name: String) {

@@ -1,9 +1,8 @@
 package import GridMembership
 
-// What the log and `/v1/cluster` call changes among the members; the names stay the same from version to version.
+// The names of membership changes in the log and in `/v1/cluster`; they must stay the same across releases.
 
 extension MemberChange {
-    /// What happened.
     package var name: String {
         switch self {
         case .joined: "joined"
@@ -19,7 +18,7 @@ extension MemberChange {
         }
     }
 
-    /// Why a member is suspected or given up; `nil` for other changes.
+    /// Why a member is suspected or was declared dead; `nil` for other changes.
     package var reason: Reason? {
         switch self {
         case .suspected(_, let reason), .died(_, let reason): reason

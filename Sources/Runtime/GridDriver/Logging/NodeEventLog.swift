@@ -2,9 +2,9 @@ import GridCollections
 package import GridIdentity
 import GridRuntime
 
-/// Where events go.
+/// A destination for log events.
 package protocol EventSink: Sendable {
-    /// The least important events that are written.
+    /// The lowest level that is written.
     var level: LogLevel { get }
 
     func write(_ event: LogEvent)
@@ -21,7 +21,7 @@ package final class NodeEventLog: Sendable {
     }
 
     package func write(_ reported: NodeEvent) {
-        // The loop that serves the peer waits for this.
+        // Return before building the line, because this runs on the I/O thread that serves the peer's request.
         if case .traced = reported, log.level > .debug { return }
         guard let event = LogEvent(reported) else { return }
         if let kind = LogEvent.repeatedKind(of: reported) {

@@ -1,14 +1,13 @@
 import GridDeterminism
 
-/// Decides which of many equal events are worth a line of the log.
+/// Limits how often events of the same kind are logged.
 ///
-/// The first is, at once. Those that follow within ``interval`` are counted; the first after it is worth a line again,
-/// and is told the count. Strangers choose what events they cause, so the number of kinds that are told apart is
-/// limited: the others share one line.
+/// The first event is logged at once. Those that follow within ``interval`` are only counted, and the next one after that is logged with
+/// the count. Unauthenticated peers can cause any number of kinds, so the kinds beyond a limit share one record.
 struct RepetitionLimiter {
-    /// How long equal events are only counted after a line about one.
+    /// How long events of a kind are suppressed after one has been logged.
     static let interval = Duration.seconds(30)
-    /// How many kinds of events are told apart.
+    /// The maximum number of kinds that are tracked separately.
     static let maximumKindCount = 256
 
     private struct Record {
@@ -17,10 +16,10 @@ struct RepetitionLimiter {
     }
 
     private var records: [String: Record] = [:]
-    /// About all kinds for which there was no room.
+    /// The shared record of the kinds that did not fit into `records`.
     private var others: Record?
 
-    /// Takes note of an event; returns how many equal ones were suppressed before it, or `nil` to suppress it, too.
+    /// Records an event; returns `nil` to suppress it, or else how many of its kind were suppressed before it.
     mutating func admit(_ kind: String, at now: Instant) -> Int? {
         if records[kind] != nil || makeRoom(at: now) { return Self.admit(&records[kind], at: now) }
         return Self.admit(&others, at: now)
@@ -35,7 +34,7 @@ struct RepetitionLimiter {
         return record?.suppressedCount ?? 0
     }
 
-    /// Forgets kinds that were not seen for a while, if there is no room for another; returns whether there is some.
+    /// If the table is full, drops the kinds whose interval has ended; returns whether another kind fits.
     private mutating func makeRoom(at now: Instant) -> Bool {
         if records.count < Self.maximumKindCount { return true }
         records = records.filter { now < $0.value.writtenAt + Self.interval }
