@@ -1,7 +1,7 @@
 import GridLink
 import GridRuntime
 
-/// The connections of a transport, by the places of their links: at most one link has a place at a time.
+/// The connections of a transport, indexed by `LinkID.place`, which no two current links share.
 struct ConnectionTable {
     struct Connection {
         let link: LinkID
@@ -13,7 +13,7 @@ struct ConnectionTable {
 
     private var places: [Connection?] = []
     private(set) var count = 0
-    /// What counts the output that waits.
+    /// The budget to which queued output is charged.
     private let budget: BufferBudget?
 
     init(within budget: BufferBudget?) { self.budget = budget }
@@ -52,13 +52,13 @@ struct ConnectionTable {
         connection.stream.write(bytes)
     }
 
-    /// Notes how many bytes have not left yet; returns how many have since the last call.
+    /// Records how many bytes are still queued; returns how many have been sent since the last call.
     mutating func noteSent(on link: LinkID, queuedByteCount: Int) -> Int {
         guard let connection = self[link] else { return 0 }
         if queuedByteCount > 0 || connection.share.byteCount > 0 {
             charge(queuedByteCount, for: link)
         }
-        // Encrypted bytes are counted as they travel, a little longer than they were written.
+        // The difference can be negative, because queued bytes that are already encrypted include the TLS overhead.
         let byteCount = connection.unreportedByteCount - queuedByteCount
         guard byteCount > 0 else { return 0 }
         places[link.place]?.unreportedByteCount = queuedByteCount

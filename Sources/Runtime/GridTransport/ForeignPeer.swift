@@ -1,15 +1,14 @@
 package import GridIdentity
 
-/// Somebody who takes connections at an address, but not those that this node makes.
+/// A peer that refuses this node's transport protocol but accepts the other one.
 ///
-/// A member that is set to another protocol refuses connections exactly as a machine does on which no member runs, so
-/// an operator could not tell the two apart.
+/// Such a peer refuses connections exactly as a machine without a member does, so an operator could not otherwise tell the two apart.
 package struct ForeignPeer: Hashable, Sendable {
     /// Where connections of this node were refused.
     package let address: NodeAddress
-    /// What this node connects by.
+    /// The protocol that this node uses.
     package let ownProtocol: TransportProtocol
-    /// What connections are taken by at the address.
+    /// The protocol that the peer accepts.
     package let peerProtocol: TransportProtocol
 
     package init(address: NodeAddress, ownProtocol: TransportProtocol, peerProtocol: TransportProtocol) {

@@ -10,34 +10,33 @@ package import GridRuntime
 package final class LinkTransport: @unchecked Sendable {
     // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, as the
     // streams and the loop check.
-    // What every message uses goes without checks for overlapping access: a stream calls back only from the loop.
+    // The properties used for every message skip exclusivity checks; that is safe because streams call back only from the loop.
 
     private let carrier: any Carrier
     private let loop: EventLoop
     private let connectTimeout: Duration
-    /// How long a connection that was given up may take to send its last bytes; a peer that hangs would otherwise
-    /// keep them for ever.
+    /// How long a closing connection may take to send its last bytes, so that a hung peer cannot keep it open for ever.
     private let lingerTimeout: Duration
     @safe @exclusivity(unchecked) private var connections: ConnectionTable
-    /// What is being closed and may still have output, by the order of closing.
+    /// The closing connections that may still have output, by sequence number.
     private var closing: [UInt64: any PeerStream] = [:]
     private var closedCount: UInt64 = 0
 
-    /// A connection that was asked for stands.
+    /// An outbound connection was established.
     package var onOpened: ((LinkID) -> Void)?
     /// Bytes arrived; they are valid during the call only.
     @safe @exclusivity(unchecked) package var onReceived: ((LinkID, Span<UInt8>) -> Void)?
     /// A datagram arrived beside the stream; it is valid during the call only.
     package var onDatagram: ((LinkID, Span<UInt8>) -> Void)?
-    /// The next bytes of what was written have left for the peer.
+    /// Another `byteCount` bytes of the written output have been sent to the peer.
     @safe @exclusivity(unchecked) package var onSent: ((LinkID, _ byteCount: Int) -> Void)?
-    /// The link table wants its operator to know something.
+    /// The link table has a problem to report to the operator.
     package var onReport: ((LinkReport) -> Void)?
     /// A connection ended because one side does not trust the other; ``onClosed`` follows.
     package var onDistrust: ((DistrustedPeer) -> Void)?
-    /// Somebody refuses our connections and takes those of another protocol; ``onClosed`` came before.
+    /// A peer refuses this node's connections but accepts those of another protocol; ``onClosed`` came before.
     package var onForeignPeer: ((ForeignPeer) -> Void)?
-    /// A connection ended, or could not be made, without having been asked to.
+    /// A connection failed or ended without the link table having closed it.
     package var onClosed: ((LinkID, LostLink.Reason) -> Void)?
 
     package init(
@@ -51,10 +50,10 @@ package final class LinkTransport: @unchecked Sendable {
         connections = ConnectionTable(within: loop.ration.budget)
     }
 
-    /// How many connections there are, those included that are about to end.
+    /// The number of connections, including those that are closing.
     package var connectionCount: Int { connections.count + closing.count }
 
-    /// The nodes that the other end may be, where it had to prove that.
+    /// The nodes that the peer's certificate names; `nil` if the connection uses no certificates.
     package func provenNames(on link: LinkID) -> [MemberURI]? { connections[link]?.stream.provenNames }
 
     /// The longest datagram that the connection takes beside its stream; 0 for none.
@@ -88,7 +87,7 @@ package final class LinkTransport: @unchecked Sendable {
 
     private func serve(_ stream: any PeerStream, as link: LinkID, at address: NodeAddress?) {
         connections.insert(stream, as: link)
-        // A stream lets go of its callbacks when it ends. One weak reference would slow down the counting of all others.
+        // Strong captures, which the stream releases when it ends; one weak reference would slow down all reference counting of `self`.
         stream.onConnected = { [self] in onOpened?(link) }
         stream.onRead = { [self] bytes in onReceived?(link, bytes) }
         stream.onDatagram = { [self] bytes in onDatagram?(link, bytes) }
@@ -112,9 +111,9 @@ package final class LinkTransport: @unchecked Sendable {
         }
     }
 
-    /// Asks whether a peer that refuses our connections takes others.
+    /// Checks whether a peer that refuses this node's connections accepts another transport protocol.
     ///
-    /// The link table waits longer after each refusal, so there are few questions.
+    /// These checks are rare, because the link table backs off after each refusal.
     private func lookForForeignPeer(at address: NodeAddress) {
         let ownProtocol = carrier.transportProtocol
         for other in TransportProtocol.allCases where other != ownProtocol {

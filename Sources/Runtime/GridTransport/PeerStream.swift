@@ -10,14 +10,14 @@ package import GridTLS
 package protocol PeerStream: AnyObject {
     /// The other end.
     var remoteAddress: NodeAddress? { get }
-    /// The nodes that the peer's certificate is for; `nil` when it has none, or has not been looked at.
+    /// The nodes that the peer's certificate names; `nil` if it has no certificate, or has not been verified yet.
     var provenNames: [MemberURI]? { get }
-    /// What the connection takes of the allowance of its address.
+    /// The connection's share of the per-address connection limit.
     var place: ConnectionAllowance.Place? { get set }
     /// The longest datagram that can be sent beside the stream; 0 where there are none.
     var maximumDatagramByteCount: Int { get }
 
-    /// Called once when a connection that was asked for stands, both sides having proved what they must.
+    /// Called once when an outbound connection is established, after any authentication.
     var onConnected: (() -> Void)? { get set }
     /// Called with what arrived; the bytes are valid during the call only.
     var onRead: ((Span<UInt8>) -> Void)? { get set }
@@ -30,13 +30,13 @@ package protocol PeerStream: AnyObject {
 
     /// Sends bytes, in order, after all earlier ones.
     func write(_ bytes: [UInt8])
-    /// Sends a datagram beside the stream, soon or never.
+    /// Sends an unreliable datagram beside the stream; it may be dropped.
     func writeDatagram(_ bytes: [UInt8])
     /// Ends the connection at once; no callback follows.
     func close()
     /// Ends the connection when everything was sent; ``onClosed`` follows.
     func closeAfterFlush()
-    /// Gives the connection up, so that another loop can take it; no callback follows.
+    /// Detaches the connection from its loop, so that another loop can adopt it; no callback follows.
     ///
     /// - Throws: ``SocketError``, and the connection remains as it is.
     func handoff() throws(SocketError) -> any HandedOverStream
@@ -44,7 +44,7 @@ package protocol PeerStream: AnyObject {
 
 /// A connection that belongs to no loop at the moment.
 package protocol HandedOverStream: Sendable {
-    /// The other end; `nil` when it was gone before it could be asked.
+    /// The peer's address; `nil` if the peer disconnected before the address could be read.
     var remoteAddress: NodeAddress? { get }
     /// Serves the connection on `loop`.
     ///
@@ -52,18 +52,18 @@ package protocol HandedOverStream: Sendable {
     func adopt(on loop: EventLoop) throws(SocketError) -> any PeerStream
 }
 
-/// A way in which members are connected.
+/// A transport between members, such as TCP or QUIC.
 ///
 /// The simulator performs the effects of a `LinkTable` directly, because a carrier belongs to an event loop with a thread and a
 /// real clock. If the core comes to rely on a new guarantee of the transport, that guarantee therefore needs two tests: one in
 /// the suite "Contract of a transport", and one for the simulated network.
 package protocol Carrier: Sendable {
     var transportProtocol: TransportProtocol { get }
-    /// Whether both ends of a connection prove that they may talk to each other.
+    /// Whether both ends of a connection authenticate each other.
     var provesMembership: Bool { get }
     /// When the certificate that this node shows expires; `nil` when it shows none.
     var certificateExpiry: WallTime? { get }
-    /// Reads the files with the proofs again, for connections that are made from now on.
+    /// Reloads the certificate or secret files, for connections that are made from now on.
     ///
     /// - Throws: ``CredentialProblem``, and connections are made as before.
     func reloadCredentials() throws(CredentialProblem)
@@ -75,16 +75,16 @@ package protocol Carrier: Sendable {
     func connect(to address: NodeAddress, on loop: EventLoop, timeout: Duration) -> any PeerStream
 }
 
-/// A port that peers connect to; once started it listens until it is closed or its loop stops, whoever keeps it.
+/// A port that peers connect to; once started, it listens until it is closed or its loop stops, even if no reference to it is kept.
 package protocol PeerListener: AnyObject, Sendable {
     /// Where it listens, with the port that the system picked if it was asked to.
     var boundAddress: NodeAddress { get }
-    /// Begins to accept strangers, on the thread of `loop`.
+    /// Begins to accept connections, on the thread of `loop`.
     ///
     /// - Parameters:
     ///   - loop: the loop that accepts; others may serve the connections.
-    ///   - onRefusal: hears of strangers for whom the system has no room at the moment.
-    ///   - onStranger: takes each connection, which has proved nothing yet.
+    ///   - onRefusal: called when the system lacks the resources to accept a connection.
+    ///   - onStranger: called with each new connection, which is not authenticated yet.
     /// - Throws: ``SocketError`` when the system refuses; the port is free again then.
     func start(
         on loop: EventLoop, onRefusal: @escaping (SocketError) -> Void,

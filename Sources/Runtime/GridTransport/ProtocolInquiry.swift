@@ -2,14 +2,14 @@ import GridDeterminism
 import GridIdentity
 import GridRuntime
 
-/// Finds out whether somebody at an address takes connections by a given protocol; nothing is said over them.
+/// Finds out whether an address accepts connections of a given transport protocol, without sending any application data.
 ///
 /// Confined to the thread of its loop. It lives until it is over, which is after ``patience`` at the latest.
 enum ProtocolInquiry {
-    /// How long an answer is waited for.
+    /// The timeout of an inquiry.
     private static let patience = Duration.seconds(1)
 
-    /// Asks once; `onAnswer` is called if the answer is yes, and never otherwise.
+    /// Probes the address once, and calls `onAnswer` only if it accepts `wanted`.
     static func ask(
         for wanted: TransportProtocol, at address: NodeAddress, on loop: EventLoop,
         onAnswer: @escaping () -> Void
@@ -23,7 +23,7 @@ enum ProtocolInquiry {
             }
         case .quic:
             loop.lookUp(address) { addresses in
-                // Whoever cannot be asked does not answer.
+                // An address that cannot be resolved or connected to counts as not answering.
                 guard let remote = addresses.first.flatMap(SocketAddress.init(literal:)),
                     let socket = try? DatagramSocket.connected(to: remote)
                 else { return }
@@ -44,10 +44,10 @@ enum ProtocolInquiry {
             deadline.close()
         }
         watch.onReadable = {
-            // The memory is lent until the closure returns; an error says that nobody is there.
+            // Safe because `memory` is not used after the closure returns. A receive error means that nothing listens there.
             let isAnswered = unsafe loop.withReadBuffer { memory in
                 guard let arrival = try? unsafe socket.receive(into: memory) else { return false }
-                // That many bytes were received.
+                // Safe because `arrival.byteCount` bytes were received.
                 let datagram = unsafe UnsafeRawBufferPointer(rebasing: memory[..<arrival.byteCount])
                 return unsafe question.isAnswered(by: datagram.assumingMemoryBound(to: UInt8.self).span)
             }
@@ -57,7 +57,7 @@ enum ProtocolInquiry {
         deadline.onFire = end
         deadline.arm(at: loop.now + patience)
         unsafe question.datagram.withUnsafeBytes { bytes in
-            // The bytes are lent for the call. If they are lost, the next refused connection asks again.
+            // Safe because `send` does not keep the pointer. If the datagram is lost, the next refused connection probes again.
             _ = unsafe socket.send(bytes, segmentByteCount: bytes.count)
         }
     }

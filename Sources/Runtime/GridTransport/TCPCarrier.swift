@@ -7,7 +7,7 @@ package import GridTLS
 package struct TCPCarrier: Carrier {
     package var transportProtocol: TransportProtocol { .tcp }
 
-    /// What this node proves its membership with; `nil` when nobody proves anything.
+    /// The credentials for TLS; `nil` if connections are neither authenticated nor encrypted.
     private let credentials: TLSCredentials?
 
     package init(credentials: TLSCredentials? = nil) {
@@ -54,7 +54,7 @@ package struct TCPCarrier: Carrier {
         func close() { listener.close() }
     }
 
-    /// A new connection, with what its first loop has to encrypt it.
+    /// A new inbound connection, with the TLS session that its first loop is to use.
     private struct Stranger: HandedOverStream {
         let socket: AcceptedSocket
         let session: TLSSession?
@@ -77,7 +77,7 @@ extension TCPStream: PeerStream {
     package var maximumDatagramByteCount: Int { 0 }
     package var onDatagram: ((Span<UInt8>) -> Void)? {
         get { nil }
-        // Nothing arrives beside the stream.
+        // TCP has no datagrams, so the callback is never called.
         set { _ = newValue }
     }
 

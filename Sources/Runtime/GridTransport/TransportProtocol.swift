@@ -1,4 +1,4 @@
-/// What members are connected by; all members of a cluster use the same.
+/// The protocol that connects members; all members of a cluster use the same one.
 package enum TransportProtocol: Hashable, Sendable, CaseIterable {
     case tcp
     case quic

@@ -1,18 +1,18 @@
-/// A first packet of a version of QUIC that nobody has: whoever speaks QUIC answers with the versions that it has.
+/// A QUIC packet with a reserved version, which any QUIC server answers with a Version Negotiation packet.
 ///
 /// The form of both packets is the same in all versions (RFC 8999, sections 5.1 and 6), so no library is needed:
 ///
-///     first byte │ version (4) │ length, name of the receiver │ length, name of the sender │ …
+///     first byte │ version (4) │ length, destination connection ID │ length, source connection ID │ …
 struct VersionQuestion {
-    /// Shorter ones get no answer (RFC 9000, section 14.1).
+    /// Servers do not answer shorter datagrams (RFC 9000, section 14.1).
     private static let byteCount = 1_200
-    /// One of those that are kept free for this purpose (RFC 9000, section 15).
+    /// A version that is reserved for forcing version negotiation (RFC 9000, section 15).
     private static let version: [UInt8] = [0x1A, 0x2A, 0x3A, 0x4A]
 
-    /// What the sender calls itself; an answer repeats it.
+    /// The connection ID, which the answer echoes.
     private let name: [UInt8]
 
-    /// Makes a question; nobody who has not seen it can answer if `name` is random.
+    /// Makes a packet with the connection ID `name`; if that is random, only a receiver of the packet can answer it.
     init(name: UInt64) {
         self.name = (0..<8).map { UInt8(truncatingIfNeeded: name >> ($0 * 8)) }
     }
@@ -24,7 +24,7 @@ struct VersionQuestion {
     }
 
     func isAnswered(by datagram: Span<UInt8>) -> Bool {
-        // An offer of versions has the version 0, and is for the sender of the question.
+        // A Version Negotiation packet has version 0, and is addressed to the connection ID that was sent.
         let expected = [0, 0, 0, 0, UInt8(name.count)] + name
         guard datagram.count > expected.count, datagram[0] & 0x80 != 0 else { return false }
         return expected.indices.allSatisfy { datagram[$0 + 1] == expected[$0] }
