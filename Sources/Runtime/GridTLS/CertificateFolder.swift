@@ -2,9 +2,9 @@ private import CGridTLS
 package import GridDeterminism
 package import GridIdentity
 
-/// An authority that signs the certificates of a cluster's members, and the folder in which all of it is kept.
+/// A certificate authority (CA) for a cluster's members, and the folder that holds its files and the certificates that it issues.
 ///
-///     ca.pem, ca.key        the authority: every member has the first, and nobody else needs the second
+///     ca.pem, ca.key        the CA: every member needs ca.pem, and none needs ca.key
 ///     NODE.pem, NODE.key    a member
 package struct CertificateFolder: Sendable {
     /// Why a certificate was not issued; no file that was complete before is damaged.
@@ -25,56 +25,56 @@ package struct CertificateFolder: Sendable {
         self.path = path
     }
 
-    /// The certificate by which members know the authority.
+    /// The path of the CA certificate, which members trust.
     package var authorityPath: String { "\(path)/ca.pem" }
     private var authorityKeyPath: String { "\(path)/ca.key" }
 
-    /// Makes the authority; one that exists stays as it is.
+    /// Creates the CA; the files of an existing one are never overwritten.
     package func makeAuthority(named name: String, valid: ClosedRange<WallTime>) throws(Refusal) {
         try issue(name, alternativeNames: "", purposes: "", isAuthority: true, valid, named: "ca")
     }
 
-    /// Issues a certificate for `names`, the nodes that its holder may be, to files called `fileName` with other endings.
+    /// Issues a certificate for the nodes `names`, and writes it and its key to `fileName` with the extensions `.pem` and `.key`.
     package func issue(
         _ fileName: String, to names: [MemberURI], for purposes: [Purpose] = Purpose.allCases,
         valid: ClosedRange<WallTime>
     ) throws(Refusal) -> CredentialSource {
         try issue(
             names.first?.nodeName ?? fileName,
-            // A URI has neither commas nor anything else with a meaning in such a list.
+            // No escaping is needed, because a member URI has no commas or other characters that are special in OpenSSL's list.
             alternativeNames: names.map { "URI:\($0)" }.joined(separator: ","),
             purposes: purposes.map(\.rawValue).joined(separator: ","), isAuthority: false, valid,
             named: fileName)
         return credentials(of: fileName)
     }
 
-    /// What a certificate says.
+    /// The node names and the expiry of a certificate.
     package struct Summary: Hashable, Sendable {
         package let names: [MemberURI]
-        /// The day on which it ends, in UTC, such as 2026-01-31.
+        /// The day on which the certificate expires, in UTC, such as 2026-01-31.
         package let lastDay: String
     }
 
-    /// Reads the certificate that is called `fileName`, without an ending.
+    /// Reads the certificate `fileName`, which is given without its extension.
     package func summary(of fileName: String) throws(Refusal) -> Summary {
         let path = "\(path)/\(fileName).pem"
         var lastDay = [CChar](repeating: 0, count: 11)
         var problem: UnsafePointer<CChar>?
         let names = unsafe memberNames { text, capacity in
             var count = 0
-            // The shim writes no more than the capacity, and a date of ten characters with a zero behind it.
+            // Safe because the C shim respects `capacity`, and writes a date of ten characters and a zero byte to `day`.
             unsafe problem = lastDay.withUnsafeMutableBufferPointer { day in
                 unsafe cgrid_tls_describe(path, text, capacity, &count, day.baseAddress)
             }
             return count
         }
-        // Texts of the shim live for ever.
+        // Safe because the shim's error texts are static strings.
         if let problem = unsafe problem { throw Refusal(path: path, details: unsafe text(at: problem)) }
         let day = lastDay.prefix { $0 != 0 }.map(UInt8.init(bitPattern:))
         return Summary(names: names, lastDay: String(decoding: day, as: UTF8.self))
     }
 
-    /// Where the certificate with these file names is.
+    /// The paths of the certificate `fileName`, its key and the CA certificate.
     package func credentials(of fileName: String) -> CredentialSource {
         .certificate("\(path)/\(fileName).pem", key: "\(path)/\(fileName).key", authorities: authorityPath)
     }
@@ -88,7 +88,7 @@ package struct CertificateFolder: Sendable {
     ) throws(Refusal) {
         let certificatePath = "\(path)/\(fileName).pem"
         let commonName = String(commonName.prefix(Self.maximumNameLength))
-        // Memory safety: all texts are lent for the call, and the shim keeps none of them.
+        // Memory safety: the strings are valid during the call, and the C shim keeps none of them.
         let problem = unsafe commonName.withCString { commonName in
             unsafe alternativeNames.withCString { alternativeNames in
                 unsafe purposes.withCString { purposes in

@@ -4,7 +4,7 @@ package import GridIdentity
 package enum CredentialProblem: Error, Hashable, Sendable {
     /// The file cannot be read, or holds something else.
     case unusable(path: String, details: String)
-    /// A line of the file with secrets is none.
+    /// A line of the secrets file is not a valid secret.
     case unusableLine(path: String, line: Int, details: String)
     /// Peers with the same authorities would refuse the certificate.
     case refused(path: String, TLSFailure.Problem, details: String)

@@ -1,9 +1,9 @@
-/// Where a node finds what it proves to others, and what it demands of them; all are paths of files.
+/// The paths of the files with which a node authenticates itself and verifies its peers.
 package enum CredentialSource: Hashable, Sendable {
     /// A certificate with its key, and the authorities that peers' certificates must be signed by; in PEM.
     case certificate(String, key: String, authorities: String)
-    /// Secrets, one in each line, of which members share one at least.
+    /// A file with one secret per line; members must have at least one secret in common.
     case secrets(String)
-    /// A certificate with its key, in PEM, for clients that have to prove nothing.
+    /// A server certificate with its key, in PEM, for clients that are not authenticated.
     case server(String, key: String)
 }

@@ -1,6 +1,6 @@
 private import CGridTLS
 
-/// The SHA-256 digest of some bytes, from which nobody finds bytes that have it.
+/// A SHA-256 digest, from which the content cannot be recovered.
 package struct SecureDigest: Hashable, Sendable {
     /// 32 bytes.
     package let bytes: [UInt8]
@@ -8,7 +8,7 @@ package struct SecureDigest: Hashable, Sendable {
     package init(of content: [UInt8]) {
         bytes = unsafe Array(unsafeUninitializedCapacity: 32) { digest, count in
             unsafe content.withUnsafeBytes { content in
-                // It writes exactly 32 bytes.
+                // Safe because the call writes exactly 32 bytes.
                 unsafe cgrid_tls_digest(content.baseAddress, content.count, digest.baseAddress)
             }
             count = 32

@@ -2,22 +2,22 @@ private import CGridTLS
 internal import GridDeterminism
 internal import GridIdentity
 
-/// What sessions are made with: credentials as they were when their files were read.
+/// The shared configuration of TLS sessions, with the credentials as they were when their files were read.
 @safe final class TLSContext: @unchecked Sendable {
     // Proof of `@unchecked Sendable`: nothing changes after the initialiser, and OpenSSL lets threads share a context.
 
-    /// After how many records a session takes a new key for what it sends.
+    /// The number of records after which a session updates its sending key.
     ///
-    /// AES-GCM keeps its promises for 24 million records with one key (RFC 8446, section 5.5).
+    /// AES-GCM is secure for up to 24 million records with one key (RFC 8446, section 5.5).
     static let standardRecordCountPerKey: UInt64 = 1 << 23
 
     let pointer: OpaquePointer
-    /// Whether peers name themselves by certificates.
+    /// Whether peers identify themselves with certificates.
     let hasCertificates: Bool
 
     /// Reads the files.
     ///
-    /// - Throws: ``CredentialProblem`` when they cannot be used, or when peers would not take them for `member`.
+    /// - Throws: ``CredentialProblem`` when they cannot be used, or when peers would not accept them for `member`.
     init(
         _ source: CredentialSource, for member: MemberURI?, servesClients: Bool = false,
         recordCountPerKey: UInt64 = standardRecordCountPerKey
@@ -30,7 +30,7 @@ internal import GridIdentity
         switch source {
         case .certificate(let certificate, let key, let authorities):
             hasCertificates = true
-            // The paths are lent as C strings for the calls.
+            // Safe because the C shim does not keep the pointers to the paths.
             unsafe try Self.require(cgrid_tls_context_read_authorities(pointer, authorities), authorities)
             unsafe try Self.require(cgrid_tls_context_read_certificate(pointer, certificate), certificate)
             unsafe try Self.require(cgrid_tls_context_read_key(pointer, key), key)
@@ -38,13 +38,13 @@ internal import GridIdentity
         case .server(let certificate, let key):
             hasCertificates = false
             unsafe cgrid_tls_context_admit_anybody(pointer)
-            // As above.
+            // Safe because the shim does not keep the pointers to the paths.
             unsafe try Self.require(cgrid_tls_context_read_certificate(pointer, certificate), certificate)
             unsafe try Self.require(cgrid_tls_context_read_key(pointer, key), key)
         case .secrets(let path):
             hasCertificates = false
             var line: Int32 = 0
-            // As above.
+            // Safe because the shim keeps neither pointer.
             guard let details = unsafe cgrid_tls_context_read_secrets(pointer, path, &line) else { return }
             guard line > 0 else { throw .unusable(path: path, details: unsafe text(at: details)) }
             throw .unusableLine(path: path, line: Int(line), details: unsafe text(at: details))
@@ -52,27 +52,27 @@ internal import GridIdentity
     }
 
     deinit {
-        // Sessions hold the context, so none is left.
+        // Safe because each session retains its context, so no session is left.
         unsafe cgrid_tls_context_free(pointer)
     }
 
-    /// When the own certificate or one of its issuers expires first; `nil` with secrets.
+    /// The earliest expiry among this node's certificate and its issuers; `nil` with shared secrets.
     var certificateExpiry: WallTime? {
-        // The context is complete, and is only read.
+        // Safe because the context is fully initialised, and the call only reads it.
         let seconds = unsafe cgrid_tls_context_expiry(pointer)
         guard seconds >= 0 else { return nil }
         return WallTime(milliseconds: min(UInt64(seconds), .max / 1_000) * 1_000)
     }
 
     private static func require(_ details: UnsafePointer<CChar>?, _ path: String) throws(CredentialProblem) {
-        // Texts of the shim live for ever.
+        // Safe because the shim's error texts are static strings.
         if let details = unsafe details { throw .unusable(path: path, details: unsafe text(at: details)) }
     }
 
-    /// Looks at the node's own certificate as its peers will.
+    /// Verifies this node's own certificate as its peers will.
     private func judge(_ path: String, for member: MemberURI) throws(CredentialProblem) {
         var details: UnsafePointer<CChar>?
-        // The shim fills in a text that lives for ever.
+        // Safe because the shim sets `details` to a static string.
         let code = unsafe cgrid_tls_context_judge(pointer, &details)
         if let problem = TLSFailure.Problem(code: code) {
             throw .refused(path: path, problem, details: unsafe text(at: details))
@@ -82,11 +82,11 @@ internal import GridIdentity
     }
 }
 
-/// The nodes that a certificate names, whose URIs `write` puts into the memory that it is lent.
+/// The nodes that a certificate names; `write` puts their URIs into a buffer, one per line, and returns the byte count.
 func memberNames(_ write: (UnsafeMutablePointer<CChar>?, Int) -> Int) -> [MemberURI] {
     var bytes = [CChar](repeating: 0, count: 4_096)
     let count = unsafe bytes.withUnsafeMutableBufferPointer { buffer in
-        // At most `count` bytes are written.
+        // Safe because `write` is given the buffer's capacity, and stays within it.
         unsafe write(buffer.baseAddress, buffer.count)
     }
     let text = String(decoding: bytes[..<count].map(UInt8.init(bitPattern:)), as: UTF8.self)

@@ -2,18 +2,17 @@ private import GridCollections
 package import GridDeterminism
 package import GridIdentity
 
-/// What a node proves its membership with, and what it demands of its peers.
+/// The credentials with which a node authenticates itself and verifies its peers.
 ///
-/// The files are read when it is made, and again when somebody asks for it. Connections that stand keep what they began
-/// with.
+/// The files are read on initialisation and by ``reload()``. Established connections keep the credentials that they began with.
 package final class TLSCredentials: Sendable {
     package let source: CredentialSource
     private let member: MemberURI?
     private let servesClients: Bool
-    /// What the files held when they were read last.
+    /// The context made from the files when they were last read.
     private let current: Locked<TLSContext>
 
-    /// Reads the credentials of `member`; without one nobody looks at the certificate before peers do.
+    /// Reads the credentials, and verifies that a certificate is valid for `member`, unless that is `nil`.
     ///
     /// With `servesClients`, sessions also speak TLS 1.2 and the compatibility mode of TLS 1.3, which members never need.
     ///
@@ -29,7 +28,7 @@ package final class TLSCredentials: Sendable {
 
     /// Reads the files again, for connections that are made from now on.
     ///
-    /// - Throws: ``CredentialProblem``, and everything stays as it is.
+    /// - Throws: ``CredentialProblem``, in which case the current credentials stay in use.
     package func reload() throws(CredentialProblem) {
         let latest = try TLSContext(source, for: member, servesClients: servesClients)
         current.withLock { $0 = latest }
@@ -41,7 +40,7 @@ package final class TLSCredentials: Sendable {
         current.withLock { $0 = context }
     }
 
-    /// When the certificate in use or one of its issuers expires first; `nil` with secrets.
+    /// The earliest expiry among the certificate in use and its issuers; `nil` with shared secrets.
     package var certificateExpiry: WallTime? { current.withLock { $0 }.certificateExpiry }
 
     /// Begins a connection with the latest credentials.
@@ -49,6 +48,6 @@ package final class TLSCredentials: Sendable {
         TLSSession(current.withLock { $0 }, side)
     }
 
-    /// What another protocol needs to use the same secrets, and a seed that only this node knows.
+    /// The keys that another protocol needs to use the same secrets, and a seed derived from the credentials.
     package var derivedSecrets: DerivedSecrets { current.withLock { $0 }.derivedSecrets }
 }

@@ -19,16 +19,16 @@ extension TLSFailure.Problem {
 }
 
 extension TLSFailure {
-    /// A failure as another shim describes it; its text lives for ever.
+    /// Makes a failure from the error code of a C shim; `details` must be a static string.
     package init(code: Int32, isVerdictOfPeer: Bool, details: UnsafePointer<CChar>?) {
-        // As the shim promises.
+        // Safe because the shims return only static C strings.
         let words = unsafe text(at: details)
         self.init(Problem(code: code) ?? .other, isVerdictOfPeer: isVerdictOfPeer, details: words)
     }
 }
 
-/// The text at an address that the shim returned; they live for ever.
+/// Copies a static string that the C shim returned; empty for `nil`.
 func text(at pointer: UnsafePointer<CChar>?) -> String {
-    // A text of the shim ends with a zero byte.
+    // Safe because the shim's strings end with a zero byte.
     unsafe pointer.map { unsafe String(cString: $0) } ?? ""
 }

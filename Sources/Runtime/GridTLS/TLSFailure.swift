@@ -1,4 +1,4 @@
-/// Why two nodes do not trust each other, or no longer understand each other.
+/// Why a TLS handshake or an established TLS connection failed.
 package struct TLSFailure: Error, Hashable, Sendable {
     /// What is wrong.
     package enum Problem: Hashable, Sendable, CaseIterable {
@@ -8,24 +8,24 @@ package struct TLSFailure: Error, Hashable, Sendable {
         case notYetValid
         /// No authority that is trusted has signed the certificate.
         case unknownAuthority
-        /// The certificate is not for both ends of a connection.
+        /// The certificate is not valid for both client and server authentication.
         case wrongPurpose
         /// One side showed no certificate.
         case missingCertificate
-        /// One side does not know a secret that the other one knows.
+        /// The two sides do not share a secret.
         case otherSecret
-        /// What arrived is not TLS.
+        /// The received data is not TLS.
         case unencrypted
-        /// What arrived was changed on its way.
+        /// The received data was altered in transit.
         case damaged
-        /// Something else, which the details tell.
+        /// Another problem, which `details` describes.
         case other
     }
 
     package let problem: Problem
-    /// Whether the peer found it, so that it is about what this node showed.
+    /// Whether the peer reported the problem, which then concerns this node's credentials.
     package let isVerdictOfPeer: Bool
-    /// The words of OpenSSL.
+    /// The TLS library's error message.
     package let details: String
 
     package init(_ problem: Problem, isVerdictOfPeer: Bool = false, details: String = "") {

@@ -1,33 +1,32 @@
 private import CGridTLS
 package import GridIdentity
 
-/// One end of an encrypted connection, without the connection: bytes in, bytes out.
+/// One end of a TLS connection, without I/O: the caller passes in received bytes and sends the output.
 ///
 ///     side that connected:  greet ──► open … ──► established ──► open, seal … ──► end
 ///     side that accepted:            open … ──► established ──► open, seal … ──► end
 ///
-/// Belongs to one thread at a time. What a call does not finish for want of room, the next one goes on with.
+/// Belongs to one thread at a time. If a call runs out of room for its output, the next call continues its work.
 @safe package final class TLSSession: @unchecked Sendable {
-    // Memory safety: the shim uses what it is lent during the call only, and writes no further than it is told.
+    // Memory safety: the C shim keeps no buffer after a call, and respects the lengths that it is given.
     //
-    // Proof of `@unchecked Sendable`: a session goes from thread to thread with the socket that it belongs to, and
-    // whoever has taken the one has the other.
+    // Proof of `@unchecked Sendable`: a session moves between threads together with its socket, and only the socket's owner uses it.
 
-    /// Who spoke first.
+    /// The role in the handshake: client or server.
     package enum Side: Hashable, Sendable {
         case connecting
         case accepting
     }
 
-    /// How a session stands after a call.
+    /// The result of a call.
     package enum Outcome: Hashable, Sendable {
-        /// It goes on.
+        /// The call succeeded, and the session continues.
         case done
         /// There was too little room: call again with more.
         case needsRoom
-        /// The peer has said its last word.
+        /// The peer has closed the session with `close_notify`.
         case ended
-        /// Nothing can be said or heard any more, except what was written to explain that to the peer.
+        /// The session is unusable, but the output may hold an alert that should still be sent to the peer.
         case failed(TLSFailure)
     }
 
@@ -37,14 +36,14 @@ package import GridIdentity
     package let side: Side
     /// Whether the peer has proved that it belongs to this node's cluster.
     package private(set) var isEstablished = false
-    /// The nodes that the peer's certificate is for; `nil` when peers prove what they know and not who they are.
+    /// The nodes that the peer's certificate names; `nil` if peers use a shared secret instead of certificates.
     package private(set) var provenNames: [MemberURI]?
 
     private let context: TLSContext
     private let pointer: OpaquePointer
 
     init(_ context: TLSContext, _ side: Side) {
-        // The session holds the context, and so outlives it.
+        // Safe because the session retains the context, so the context outlives it.
         let made = unsafe cgrid_tls_session_create(context.pointer, side == .accepting ? 1 : 0)
         guard let pointer = unsafe made else { preconditionFailure("there is no memory for a TLS session") }
         self.context = context
@@ -53,20 +52,19 @@ package import GridIdentity
     }
 
     deinit {
-        // Nobody else knows the pointer.
+        // Safe because this object holds the only copy of the pointer.
         unsafe cgrid_tls_session_free(pointer)
     }
 
-    /// Writes the first words; for the side that connected.
+    /// Writes the ClientHello; for the connecting side only.
     package func greet(into output: inout OutputRawSpan) -> Outcome {
-        // The shim keeps the wire for the call only.
+        // Safe because the shim does not keep `wire` after the call.
         unsafe lend(&output) { wire in unsafe cgrid_tls_session_greet(pointer, &wire) }
     }
 
-    /// Reads what came from the peer, from `offset` on, and moves `offset` behind what was taken.
+    /// Decrypts `input` from `offset` on, and advances `offset` past the bytes consumed.
     ///
-    /// What the peer said goes to `plaintext`, which must have room for all input and one record; what has to be answered
-    /// goes to `output`.
+    /// Application data goes to `plaintext`, which must have room for all input and one record. TLS's own replies go to `output`.
     package func open(
         _ input: Span<UInt8>, from offset: inout Int, to plaintext: inout OutputRawSpan,
         answering output: inout OutputRawSpan
@@ -77,7 +75,7 @@ package import GridIdentity
         var taken = 0
         let outcome = unsafe input.extracting(offset...).withUnsafeBytes { received in
             unsafe plaintext.withUnsafeMutableBytes { (room, count) in
-                // The three pieces of memory are lent for this call, and are not used after it.
+                // Safe because the shim keeps none of the three buffers after the call.
                 unsafe lend(&output) { wire in
                     unsafe wire.input = received.baseAddress
                     unsafe wire.input_count = received.count
@@ -96,12 +94,12 @@ package import GridIdentity
         return outcome
     }
 
-    /// Encrypts what is to be said; `output` needs room for ``sealedByteCount(_:)`` bytes.
+    /// Encrypts `plaintext`; `output` needs room for ``sealedByteCount(_:)`` bytes.
     package func seal(_ plaintext: Span<UInt8>, into output: inout OutputRawSpan) -> Outcome {
         precondition(isEstablished, "nothing is said to a peer that has not proved itself")
         guard !plaintext.isEmpty else { return .done }
         return unsafe plaintext.withUnsafeBytes { bytes in
-            // Both pieces of memory are lent for this call.
+            // Safe because the shim keeps neither buffer after the call.
             unsafe lend(&output) { wire in
                 unsafe cgrid_tls_session_seal(pointer, &wire, bytes.baseAddress, bytes.count)
             }
@@ -113,9 +111,9 @@ package import GridIdentity
         cgrid_tls_sealed_size(plaintextByteCount)
     }
 
-    /// Says that nothing follows.
+    /// Writes the `close_notify` alert.
     package func end(into output: inout OutputRawSpan) {
-        // A word that is lost is not missed: the connection ends all the same.
+        // The outcome is ignored, because the connection ends even if the alert is lost.
         _ = unsafe lend(&output) { wire in unsafe cgrid_tls_session_end(pointer, &wire) }
     }
 
@@ -130,7 +128,7 @@ package import GridIdentity
         _ output: inout OutputRawSpan, _ call: (inout cgrid_tls_wire) -> Int32
     ) -> Outcome {
         let result = unsafe output.withUnsafeMutableBytes { (room, count) in
-            // The shim writes no further than the capacity that it is told.
+            // Safe because the shim writes at most `output_capacity` bytes.
             let free = unsafe UnsafeMutableRawBufferPointer(rebasing: room[count...])
             var wire = unsafe cgrid_tls_wire()
             unsafe wire.output = free.baseAddress
@@ -150,7 +148,7 @@ package import GridIdentity
     private var failure: TLSFailure {
         var isVerdictOfPeer: Int32 = 0
         var details: UnsafePointer<CChar>?
-        // The shim fills in both; the text lives for ever.
+        // Safe because the shim only sets the two variables, and `details` is a static string.
         let code = unsafe cgrid_tls_session_problem(pointer, &isVerdictOfPeer, &details)
         return unsafe TLSFailure(code: code, isVerdictOfPeer: isVerdictOfPeer != 0, details: details)
     }
