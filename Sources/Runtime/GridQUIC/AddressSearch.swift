@@ -4,17 +4,16 @@ import GridRuntime
 
 /// The addresses of a host name, which are tried in turn until one answers.
 ///
-/// Each gets a session of its own: one that has sent something waits ever longer before it repeats that, and how long its
-/// packets may be depends on the way.
+/// Each address gets a new session, because a used session has backed off its retransmissions, and the packet size depends on the path.
 struct AddressSearch {
-    /// When the last address must have answered.
+    /// The deadline for the whole search.
     let end: Instant
     /// Finds the addresses of a host name.
     let lookUp: (NodeAddress, @escaping ([NodeAddress]) -> Void) -> Void
     private let makeSession: (SocketAddress, Instant) -> QUICSession
-    /// Those that have not been tried.
+    /// The addresses that have not been tried yet.
     var addresses: [SocketAddress] = []
-    /// What was written so far, for whoever answers.
+    /// The bytes written so far, which are replayed into each new session.
     var output: [UInt8] = []
 
     init(
@@ -39,7 +38,7 @@ struct AddressSearch {
 }
 
 extension SocketError {
-    /// Whether the peer was reached, so that there is no need to look for it elsewhere.
+    /// Whether the error shows that the peer was reached, so that its other addresses need not be tried.
     var isAnswer: Bool {
         if case .untrusted = self { true } else { false }
     }

@@ -2,11 +2,11 @@ package import GridDeterminism
 package import GridRuntime
 package import GridTLS
 
-/// Lets clients in that have to prove nothing, and that speak a protocol with many streams, such as HTTP/3.
+/// Accepts unauthenticated QUIC clients of a protocol with many streams, such as HTTP/3.
 package final class QUICAcceptor: Sendable {
     private let context: QUICContext
 
-    /// Shows clients a certificate, in PEM, and has them speak `spoken`: a `cgrid_quic_protocol` that lives for ever.
+    /// Makes an acceptor from PEM files; `spoken` points to the application protocol, a `cgrid_quic_protocol` that is never freed.
     ///
     /// - Throws: ``CredentialProblem`` when the files cannot be used.
     package init(
@@ -16,7 +16,7 @@ package final class QUICAcceptor: Sendable {
             certificateFile: certificateFile, keyFile: keyFile, speaking: spoken)
     }
 
-    /// Looks at the first datagram of a stranger, who has to prove his address before he gets a session.
+    /// Handles the first datagram of a new client, which must validate its address (QUIC Retry) before it gets a session.
     package func consider(
         _ datagram: Span<UInt8>, from remote: SocketAddress, at now: Instant
     ) -> QUICAnswer {

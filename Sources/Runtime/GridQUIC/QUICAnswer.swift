@@ -1,8 +1,8 @@
 /// What to do about a datagram that belongs to no connection.
 package enum QUICAnswer {
     case nothing
-    /// Send this back.
+    /// Send these bytes back to the sender.
     case reply([UInt8])
-    /// Somebody wants to connect; the session has yet to receive the datagram.
+    /// A peer is connecting; the caller must still pass the datagram to this new session.
     case session(QUICSession)
 }

@@ -5,7 +5,7 @@ package import GridRuntime
 package import GridTLS
 package import GridTransport
 
-/// Connects members by QUIC (RFC 9000), for ways that are long or lose packets.
+/// Connects members by QUIC (RFC 9000), for network paths with high latency or packet loss.
 ///
 /// Each connection has a UDP socket of its own on both sides, so it can be handed from loop to loop as one of TCP can.
 ///
@@ -19,9 +19,9 @@ package final class QUICCarrier: Carrier {
     private let initialRoundTrip: Duration
     private let current: Locked<QUICContext>
 
-    /// Makes a carrier; the first round trip is taken to be as long as `initialRoundTrip`, until one is measured.
+    /// Makes a carrier that assumes a round-trip time of `initialRoundTrip` until it has measured one.
     ///
-    /// - Throws: ``CredentialProblem`` when the library that QUIC is built on cannot use the files.
+    /// - Throws: ``CredentialProblem`` when GnuTLS cannot use the files.
     package init(
         credentials: TLSCredentials, initialRoundTrip: Duration = .milliseconds(20)
     ) throws(CredentialProblem) {
@@ -56,25 +56,25 @@ package final class QUICCarrier: Carrier {
         return stream
     }
 
-    /// Begins a connection to `remote`; `nil` stands for a host name, which may lead anywhere.
+    /// Makes a client session for `remote`, which is `nil` for an unresolved host name, whose packet size limit is unknown.
     private func makeSession(to remote: SocketAddress?, at now: Instant) -> QUICSession {
         makeSession(packetLimit: remote.map(DatagramSocket.limit) ?? 0, at: now)
     }
 
-    /// Begins a connection with the latest credentials, over a way that begins with packets of up to `packetLimit` bytes.
+    /// Makes a client session with the latest credentials; `packetLimit` is the largest packet that the path's first hop takes.
     package func makeSession(packetLimit: Int = .max, at now: Instant) -> QUICSession {
         QUICSession(connectingWith: context, packetLimit: packetLimit, at: now)
     }
 
-    /// Looks at the first datagram of a stranger.
+    /// Handles a datagram that belongs to no connection.
     ///
     /// - Parameters:
-    ///   - datagram: what arrived.
-    ///   - remote: the address that it came from.
-    ///   - mustProveAddress: whether the stranger has to answer a letter first, which a forged address cannot do.
-    ///   - packetLimit: the longest packet with which the way back begins.
-    ///   - now: the present.
-    /// - Returns: what to do.
+    ///   - datagram: the received datagram.
+    ///   - remote: the sender's address.
+    ///   - mustProveAddress: whether the sender must first answer a QUIC Retry packet, which it cannot do from a forged address.
+    ///   - packetLimit: the largest packet that the first hop of the path to the sender takes.
+    ///   - now: the current time.
+    /// - Returns: the action that the caller must take.
     package func consider(
         _ datagram: Span<UInt8>, from remote: SocketAddress, mustProveAddress: Bool, packetLimit: Int = .max,
         at now: Instant

@@ -4,18 +4,18 @@ import GridIdentity
 import GridRuntime
 import GridTransport
 
-/// A UDP port that strangers send their first datagrams to.
+/// The UDP port that receives the first datagrams of inbound QUIC connections.
 ///
-/// Everybody who may connect gets a socket of his own at the same port. Confined to the thread of its loop once started.
+/// Each accepted connection gets its own socket on the same port. Confined to the thread of its loop once started.
 final class QUICListener: PeerListener, @unchecked Sendable {
     // Proof of `@unchecked Sendable`: before `start` nothing is mutable; afterwards every use happens on the loop's thread, as
     // the watch checks.
 
-    /// For how long further first datagrams of an address are taken for repetitions.
+    /// For this long after a connection is accepted, further datagrams from its address are ignored as retransmissions.
     private static let repetitionPeriod = Duration.seconds(2)
-    /// From how many new connections within that period on strangers have to prove their addresses.
+    /// Once this many connections have arrived within that period, new peers must validate their addresses (QUIC Retry).
     private static let quietCount = 64
-    /// How many datagrams are looked at before the loop looks after others.
+    /// The maximum number of reads before the loop serves other sockets.
     private static let maximumArrivalCountPerTurn = 64
 
     let boundAddress: NodeAddress
@@ -25,9 +25,9 @@ final class QUICListener: PeerListener, @unchecked Sendable {
     private var watch: SocketWatch?
     private var onRefusal: ((SocketError) -> Void)?
     private var onStranger: ((any HandedOverStream) -> Void)?
-    /// Who was accepted lately, by the bytes of the address, and when.
+    /// When each recent connection was accepted, by the bytes of its address.
     private var latest: [[UInt8]: Instant] = [:]
-    /// When those are looked for that are no longer late.
+    /// When old entries are next removed from `latest`.
     private var sweepAt = Instant.zero
 
     init(_ socket: DatagramSocket, for carrier: QUICCarrier) {
@@ -48,7 +48,7 @@ final class QUICListener: PeerListener, @unchecked Sendable {
         self.watch = watch
         self.onRefusal = onRefusal
         self.onStranger = onStranger
-        // The listener lives as long as its socket is watched: a socket that is closed before ends the loop.
+        // The strong capture keeps the socket open while it is watched; libuv would abort on a descriptor that was closed earlier.
         watch.onReadable = { [self] in receive() }
     }
 
@@ -62,9 +62,9 @@ final class QUICListener: PeerListener, @unchecked Sendable {
     private func receive() {
         guard let loop else { return }
         for _ in 0..<Self.maximumArrivalCountPerTurn where onStranger != nil {
-            // The memory is lent until the closure returns.
+            // Safe because `memory` is not used after the closure returns.
             let isMore = unsafe loop.withReadBuffer { memory in
-                // An error is about a reply that somebody did not want.
+                // An error only means that an earlier reply could not be delivered, so it is ignored.
                 guard let arrival = try? unsafe socket.receive(into: memory) else { return false }
                 unsafe arrival.forEachDatagram(in: memory) { consider($0, arrival, at: loop.now) }
                 return true
@@ -88,9 +88,9 @@ final class QUICListener: PeerListener, @unchecked Sendable {
         switch answer {
         case .nothing: break
         case .reply(let bytes):
-            // Whoever misses it asks again.
+            // If the reply is lost, the peer retransmits its datagram.
             unsafe bytes.withUnsafeBytes { bytes in
-                // The bytes are lent for the call.
+                // Safe because `send` does not keep the pointer.
                 _ = unsafe socket.send(bytes, segmentByteCount: bytes.count, to: remote, from: arrival.local)
             }
         case .session(let session):
@@ -114,7 +114,7 @@ struct HandedOverQUICStream: HandedOverStream {
     let session: QUICSession
     let remoteAddress: NodeAddress?
     var place: ConnectionAllowance.Place?
-    /// What a stranger began with; who has a place for him answers it, because that takes half a handshake's work.
+    /// The peer's first datagram, which is processed only once the connection is admitted, because that costs half a handshake.
     var firstDatagram: [UInt8] = []
 
     func adopt(on loop: EventLoop) throws(SocketError) -> any PeerStream {

@@ -3,38 +3,36 @@ package import GridDeterminism
 package import GridIdentity
 package import GridTLS
 
-/// One end of a QUIC connection, without the connection: datagrams in, datagrams out, and the time as an argument.
+/// One end of a QUIC connection, without I/O: it takes datagrams and the current time, and produces datagrams.
 ///
-/// It carries one stream of bytes in each direction, and datagrams beside it. After each call that gets a time, look at
-/// ``state``, take what has arrived, and send as long as there is something to send. A time before an earlier
-/// call's counts as that call's.
+/// It carries one byte stream in each direction, plus unreliable datagrams. After each call that takes a time, check ``state``, take the
+/// input, and send until there is no more output. A time earlier than that of a previous call is treated as that call's time.
 ///
 /// Belongs to one thread at a time.
 @safe package final class QUICSession: @unchecked Sendable {
-    // Memory safety: the shim uses what it is lent during the call only, and writes no further than it is told. What it lends
-    // is valid until it is told the time again, which nobody can do before `body` returns.
+    // Memory safety: the C shim keeps no buffer after a call, and respects the lengths that it is given. The buffers that it returns are
+    // valid until the next call that takes a time, and no such call is made before `body` returns.
     //
-    // Proof of `@unchecked Sendable`: a session goes from thread to thread with the socket that it belongs to, and whoever
-    // has taken the one has the other.
+    // Proof of `@unchecked Sendable`: a session moves between threads together with its socket, and only the socket's owner uses it.
 
-    /// How a session stands.
+    /// The state of the connection.
     package enum State: Hashable, Sendable {
         case shakingHands
-        /// Both sides have proved themselves, and know that of each other.
+        /// Both ends have authenticated each other, and both know it.
         case established
         /// The peer has ended the connection, or has forgotten it.
         case ended
         case failed(TLSFailure)
     }
 
-    /// What fits into a datagram of any size that is sent.
+    /// The room to reserve for the closing packet that ``end(at:into:)`` writes.
     package static let minimumOutputByteCount = 2_048
 
     private let context: QUICContext
-    /// For the protocol that is spoken instead of the one stream; valid as long as this object.
+    /// The C session, for a multi-stream protocol such as HTTP/3; valid as long as this object.
     package let pointer: OpaquePointer
 
-    /// Begins a connection over a way that begins with packets of up to `packetLimit` bytes.
+    /// Makes a client session; `packetLimit` is the largest packet that the path's first hop takes.
     init(connectingWith context: QUICContext, packetLimit: Int, at now: Instant) {
         guard let pointer = unsafe cgrid_quic_connect(context.pointer, packetLimit, now.nanoseconds) else {
             preconditionFailure("there is no memory for a QUIC session")
@@ -43,7 +41,7 @@ package import GridTLS
         unsafe self.pointer = pointer
     }
 
-    /// Takes over a session that the shim made for a stranger.
+    /// Takes ownership of a session that the C shim made for an inbound connection.
     init(_ pointer: OpaquePointer, of context: QUICContext) {
         self.context = context
         unsafe self.pointer = pointer
@@ -64,7 +62,7 @@ package import GridTLS
         return .failed(unsafe TLSFailure(code: code, isVerdictOfPeer: isVerdictOfPeer != 0, details: details))
     }
 
-    /// The nodes that the peer's certificate is for, none as long as it has proved nothing; `nil` where secrets are used instead.
+    /// The nodes that the peer's certificate names: empty until the peer is authenticated, and `nil` with shared secrets.
     package var provenNames: [MemberURI]? {
         var byteCount = 0
         guard let bytes = unsafe cgrid_quic_certificate(pointer, &byteCount) else { return nil }
@@ -74,21 +72,21 @@ package import GridTLS
 
     // MARK: Receiving
 
-    /// Takes one datagram.
+    /// Processes one received datagram.
     package func receive(_ datagram: Span<UInt8>, at now: Instant) {
         unsafe datagram.withUnsafeBytes { bytes in
             unsafe cgrid_quic_receive(pointer, bytes.baseAddress, bytes.count, now.nanoseconds)
         }
     }
 
-    /// Lends what has come over the stream since the last call, if there is anything; the peer may send as much again.
+    /// Calls `body` with the stream bytes received since the last call, if any, and extends the peer's flow control credit by as much.
     package func takeInput(_ body: (Span<UInt8>) -> Void) {
         var byteCount = 0
         guard let bytes = unsafe cgrid_quic_take_input(pointer, &byteCount) else { return }
         unsafe lend(bytes, byteCount, to: body)
     }
 
-    /// Lends each datagram that has come beside the stream.
+    /// Calls `body` with each unreliable datagram that has arrived.
     package func takeDatagrams(_ body: (Span<UInt8>) -> Void) {
         var byteCount = 0
         while let bytes = unsafe cgrid_quic_take_datagram(pointer, &byteCount) {
@@ -103,20 +101,20 @@ package import GridTLS
 
     // MARK: Sending
 
-    /// Puts bytes at the end of what is to be sent over the stream.
+    /// Queues bytes to be sent on the stream.
     package func write(_ bytes: Span<UInt8>) {
         unsafe bytes.withUnsafeBytes { unsafe cgrid_quic_write(pointer, $0.baseAddress, $0.count) }
     }
 
-    /// Sends a datagram beside the stream, soon or never.
+    /// Queues an unreliable datagram, which may be dropped.
     package func writeDatagram(_ bytes: Span<UInt8>) {
         unsafe bytes.withUnsafeBytes { unsafe cgrid_quic_write_datagram(pointer, $0.baseAddress, $0.count) }
     }
 
-    /// How many bytes of the stream the peer has not confirmed.
+    /// How many bytes of the stream the peer has not acknowledged.
     package var waitingByteCount: Int { unsafe cgrid_quic_waiting(pointer) }
 
-    /// The longest datagram that can be sent beside the stream at the moment; 0 for none.
+    /// The current maximum size of an unreliable datagram; 0 if none can be sent.
     package var maximumDatagramByteCount: Int { unsafe cgrid_quic_datagram_limit(pointer) }
 
     /// Writes the next packets to `output`; all have the length that is returned, but for the last, which may be shorter.
@@ -148,6 +146,6 @@ package import GridTLS
         return deadline == .max ? nil : Instant(nanoseconds: deadline)
     }
 
-    /// The deadline was reached.
+    /// Handles the expiry of ``deadline``.
     package func wake(at now: Instant) { unsafe cgrid_quic_wake(pointer, now.nanoseconds) }
 }

@@ -11,20 +11,20 @@ import GridTransport
 /// Confined to the thread of its loop. It lives until it is closed by either side, handed over, or stopped together with its
 /// loop; then it lets go of its callbacks, so they may hold references back to it.
 final class QUICStream: PeerStream, LoopStream {
-    /// How many times the socket is read before the loop looks after others.
+    /// The maximum number of reads before the loop serves other sockets.
     private static let maximumArrivalCountPerTurn = 16
 
-    /// How much is sent at once; the operating system takes no more.
+    /// The size of one batch of packets; the operating system takes no more in one call.
     private static let batchByteCount = 64_000
-    /// How often that is done before the loop looks after others.
+    /// The maximum number of batches sent before the loop serves other sockets.
     private static let batchCountPerTurn = 4
 
     private enum Phase {
         case opening
         case open
-        /// Ends when the peer has confirmed all output.
+        /// The connection closes when the peer has acknowledged all output.
         case flushing
-        /// Over, which is reported at the end of the iteration.
+        /// The connection has ended, and `onClosed` is called at the end of the iteration.
         case ending(SocketError?)
         case closed
     }
@@ -41,19 +41,19 @@ final class QUICStream: PeerStream, LoopStream {
 
     var provenNames: [MemberURI]? { session.provenNames }
 
-    /// Of use until one of the addresses has answered.
+    /// The remaining addresses of an outbound connection; `nil` once it is established.
     private var search: AddressSearch?
     private var session: QUICSession
     private var socket: DatagramSocket?
     private var watch: SocketWatch?
     private let timer: LoopTimer
-    /// Until when a connection that was asked for must stand.
+    /// The connect timeout of an outbound connection.
     private var deadline: LoopTimer?
     private var phase = Phase.opening
     private var isDueAtIterationEnd = false
-    /// Whether what is left in the socket is still to be read when the peer turns out to be gone.
+    /// Whether to read the packets left in the socket when the system reports that the peer is gone.
     private var wantsLastInput = true
-    /// Packets for which there was no room, and how long each is.
+    /// The packets that did not fit into the socket's send buffer, and the size of each.
     private var blocked: (packets: OutputBuffer, segmentByteCount: Int)?
 
     init(_ session: QUICSession, on loop: EventLoop, to address: NodeAddress?) {
@@ -77,7 +77,7 @@ final class QUICStream: PeerStream, LoopStream {
         if let literal = SocketAddress(literal: address) { return connect(to: literal) }
         search.lookUp(address) { [self] addresses in
             self.search?.addresses = addresses.compactMap(SocketAddress.init(literal:))
-            // If there is none; otherwise the first one is tried.
+            // `end` tries the first address, and reports this error only if there is none.
             end(.cannotResolve(host: address.host))
         }
     }
@@ -106,7 +106,7 @@ final class QUICStream: PeerStream, LoopStream {
         let watch = try SocketWatch(socket.descriptor, on: loop)
         self.socket = socket
         self.watch = watch
-        // The stream lives as long as its socket is watched.
+        // The strong captures keep the stream alive as long as its socket is watched.
         watch.onReadable = { [self] in receive() }
         watch.onWritable = { [self] in actAtIterationEnd() }
         watch.onLoopStop = { [self] in loopStops() }
@@ -115,7 +115,7 @@ final class QUICStream: PeerStream, LoopStream {
             session.wake(at: loop.now)
             noteState()
         }
-        // There may be something to say, or to hear that came before.
+        // The session may already have output to send, or input that arrived earlier.
         actAtIterationEnd()
     }
 
@@ -170,7 +170,7 @@ final class QUICStream: PeerStream, LoopStream {
     }
 
     func handoff() throws(SocketError) -> any HandedOverStream {
-        // What a session said that has ended since is nobody's business any more.
+        // A session that has ended since it delivered its input is not handed over.
         guard case .open = phase, session.state == .established, let socket else { throw .closed }
         let handedOff = HandedOverQUICStream(
             socket: socket, session: session, remoteAddress: remoteAddress, place: place)
@@ -189,7 +189,7 @@ final class QUICStream: PeerStream, LoopStream {
         }
     }
 
-    /// As with TCP, what was written before the end still leaves, though nothing is sent twice.
+    /// Sends the pending output once before closing, as TCP would, but without retransmission.
     private func sendLastOutput() {
         wantsLastInput = false
         if case .open = phase { sendPackets() }
@@ -205,7 +205,7 @@ final class QUICStream: PeerStream, LoopStream {
         actAtIterationEnd()
     }
 
-    /// Lets go of everything; returns the callback that may still have to be called.
+    /// Releases all resources and callbacks; returns `onClosed`, which the caller may still have to call.
     private func release() -> ((SocketError?) -> Void)? {
         phase = .closed
         timer.close()
@@ -231,7 +231,7 @@ extension QUICStream {
     private func receive() {
         for _ in 0..<Self.maximumArrivalCountPerTurn {
             guard let socket else { return }
-            // The memory is lent until the closure returns.
+            // Safe because `memory` is not used after the closure returns.
             let result = unsafe loop.withReadBuffer { memory in
                 Result { () throws(SocketError) in
                     guard let arrival = try unsafe socket.receive(into: memory) else { return false }
@@ -247,9 +247,9 @@ extension QUICStream {
         }
     }
 
-    /// The system reports that a peer has gone before it delivers the packets that the peer had sent.
+    /// Ends the connection, but after a reset first reads the remaining packets, because the system reports the error ahead of them.
     ///
-    /// Those may hold its last answers, or its reason for refusing the handshake.
+    /// They may hold the peer's last answers, or its reason for refusing the handshake.
     private func endAfterInput(_ error: SocketError) {
         guard error == .connectionReset else { return end(error) }
         let failed = socket
@@ -259,7 +259,7 @@ extension QUICStream {
         if let remoteAddress, isOpening { end(.connectionRefused(remoteAddress)) } else { end(error) }
     }
 
-    /// Passes on what has arrived, and what has become of the session.
+    /// Delivers the received input and any change of the session's state to the callbacks.
     private func noteState() {
         actAtIterationEnd()
         let state = session.state
@@ -272,7 +272,7 @@ extension QUICStream {
         }
         guard case .open = phase else { return endIfOver(state) }
         session.takeDatagrams { onDatagram?($0) }
-        // Somebody may have closed the stream, or handed it over with what it has not read.
+        // A callback may have closed the stream, or handed it over with its unread input.
         if case .open = phase { session.takeInput { onRead?($0) } }
         endIfOver(state)
     }
@@ -291,10 +291,10 @@ extension QUICStream {
 extension QUICStream {
     func endIteration() {
         if case .closed = phase { return }
-        // What came before the stream had an owner has not been looked at.
+        // The handshake may have ended before the callbacks were set.
         if isOpening, session.state != .shakingHands { noteState() }
-        // Bytes have left when the peer has confirmed them, not when they are sent: whoever waits for that writes now, and
-        // what he writes goes at once.
+        // Bytes count as sent once the peer has acknowledged them. This is reported before sending, so that what the callback writes goes
+        // out in this iteration.
         if !isEnding { onSent?(session.waitingByteCount) }
         isDueAtIterationEnd = false
         sendPackets()
@@ -335,7 +335,7 @@ extension QUICStream {
             }
             guard send(packets, segmentByteCount, through: socket) else { return }
         }
-        // Others have their turn before this goes on.
+        // Let the loop serve other sockets before sending more.
         actAtIterationEnd()
     }
 
@@ -359,7 +359,7 @@ extension QUICStream {
         return false
     }
 
-    /// Tells the peer that the connection ends; if that is lost, it finds out when it says something.
+    /// Sends the closing packet; if it is lost, the peer finds out when it next sends.
     private func sayFarewell() {
         guard let socket else { return }
         let packet = loop.outputBuffers.take()
@@ -374,7 +374,7 @@ extension QUICStream {
     ) -> DatagramSocket.Delivery? {
         packets.withUnsent { bytes in
             guard !bytes.isEmpty else { return nil }
-            // The bytes are lent for the call.
+            // Safe because `send` does not keep the pointer.
             return unsafe bytes.withUnsafeBytes {
                 unsafe socket.send($0, segmentByteCount: segmentByteCount)
             }
