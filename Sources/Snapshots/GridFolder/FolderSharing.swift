@@ -4,12 +4,12 @@
     import Darwin
 #endif
 
-/// How members that run as different users share a folder: if its group may write to it, that group gets what is created in it.
+/// Lets members that run as different users share a folder: if its group may write to it, new files and folders get that group.
 ///
 /// The group and the mode are set for each file. Neither the umask nor the setgid bit is relied on, because a service usually has
 /// the umask 0077, and `RestrictSUIDSGID=` forbids it to set that bit. Other users never get access.
 ///
-/// Memory safety: paths and buffers are lent to the system for one call, with their lengths.
+/// Memory safety: system calls get paths and buffers with their lengths, and keep no pointer.
 struct FolderSharing {
     private static let sameOwner = uid_t.max
     /// The errors of a process that may not use the group, and of a file system without groups or modes.
@@ -26,10 +26,10 @@ struct FolderSharing {
 
     /// Lets the group read a file; returns `false` after an error, which is in `errno`.
     ///
-    /// It is no error if this process is not in the group: the file stays private, and a member that is refused then says so.
+    /// It is not an error if this process is not in the group: the file stays private, and a member that cannot read it reports that.
     func share(file descriptor: Int32) -> Bool { share(descriptor, modes: [0o640]) }
 
-    /// The same for a folder.
+    /// Lets the group use a folder; returns `false` after an error, which is in `errno`.
     func share(folder: String) -> Bool {
         let descriptor = unsafe open(folder, O_RDONLY | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW)
         guard descriptor >= 0 else { return false }
@@ -37,7 +37,7 @@ struct FolderSharing {
         return share(descriptor, modes: [0o2770, 0o770])
     }
 
-    /// Who owns `path`, or else the nearest folder above it that can be seen, who this process is, and the remedy.
+    /// Advice for a permission error, with the owner of `path` or of its nearest visible ancestor, this process's IDs, and the remedy.
     static func advice(forRefused path: String) -> String? {
         var status = stat()
         let candidates = sequence(first: path) { $0.parentFolder == $0 ? nil : $0.parentFolder }

@@ -12,13 +12,13 @@ package import GridSnapshotFormat
 /// A file is written as a draft, synchronized and then renamed, so that it is whole after any crash. Each write has a draft of
 /// its own, `NAME.RANDOM.partial`, which is listed and removed like an object.
 ///
-/// Memory safety: paths and buffers are lent to the system for one call, with their lengths; an entry of a directory is copied
-/// before the next one is read.
+/// Memory safety: system calls get paths and buffers with their lengths, and keep no pointer; a directory entry is copied before the next
+/// one is read.
 package final class FolderStore: ObjectStore {
     private static let draftSuffix = ".partial"
-    /// A draft that has not changed for so long belongs to a write that was killed.
+    /// A draft that has not changed for this long belongs to a write that was killed.
     private static let draftLifetimeInSeconds = 3_600
-    /// An object up to this size may mean something by its presence, so its removal has to outlast a power failure.
+    /// An object up to this size may be a marker, whose presence has a meaning, so its removal must survive a power failure.
     ///
     /// Removing a larger one only makes room, and synchronizing for each would delay a save.
     private static let maximumMarkByteCount = 4_096
@@ -64,7 +64,7 @@ package final class FolderStore: ObjectStore {
 
     package func read(_ name: String, in range: Range<Int>?) throws(SnapshotError) -> [UInt8]? {
         let path = root + name
-        // Opening a pipe would wait for its writer.
+        // Without `O_NONBLOCK`, opening a named pipe would wait for its writer.
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else {
             if errno == ENOENT { return nil }
@@ -97,7 +97,7 @@ package final class FolderStore: ObjectStore {
     package func remove(_ name: String) throws(SnapshotError) {
         let path = root + name
         var status = stat()
-        // Whoever else has removed a missing object may not have synchronized yet.
+        // A missing object counts as a marker, because the process that removed it may not have synchronized the folder yet.
         let isMark = unsafe lstat(path, &status) != 0 || status.st_size <= Self.maximumMarkByteCount
         guard unsafe unlink(path) == 0 || errno == ENOENT else { throw failure("remove", path) }
         if isMark, unsafe access(path.parentFolder, F_OK) == 0 { try synchronize(path.parentFolder) }
@@ -117,14 +117,14 @@ package final class FolderStore: ObjectStore {
         while true {
             errno = 0
             guard let entry = unsafe readdir(directory) else { break }
-            // The entry may be shorter than its type.
+            // The name is read through a pointer, because the entry may be shorter than `dirent`.
             let start = unsafe UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
             let name = unsafe String(cString: start.assumingMemoryBound(to: CChar.self))
             var status = stat()
             if unsafe stat(path + name, &status) == 0 {
                 if status.st_mode & S_IFMT == S_IFREG { files.append((name, status)) }
             } else if ![ENOENT, ESTALE, ELOOP].contains(errno) {
-                // A file that cannot be looked at is not a file that is gone.
+                // A file that cannot be examined must not be mistaken for a missing one.
                 throw failure("list", path)
             }
         }
@@ -140,7 +140,7 @@ package final class FolderStore: ObjectStore {
             sweeps[folder] = now
             return true
         }
-        // The write that follows reports what is wrong with the folder.
+        // Errors are ignored, because the write that follows reports any problem with the folder.
         guard isDue, let files = try? files(in: folder + "/") else { return }
         for file in files where file.name.hasSuffix(Self.draftSuffix) && file.status.modifiedAt < bound {
             unsafe unlink(folder + "/" + file.name)
@@ -152,7 +152,7 @@ package final class FolderStore: ObjectStore {
         "\(path).\(String(UInt64.random(in: (1 << 60)...UInt64.max), radix: 16))\(draftSuffix)"
     }
 
-    /// An error names `path`, so that the same failure has the same text each time.
+    /// Creates the draft; an error names `path` and not the random draft, so that the same failure always has the same text.
     private func create(_ draft: String, for path: String) throws(SnapshotError) -> Int32 {
         let flags = O_WRONLY | O_CLOEXEC | O_CREAT | O_EXCL
         var descriptor = unsafe open(draft, flags, 0o600)
@@ -181,7 +181,7 @@ package final class FolderStore: ObjectStore {
         return FolderSharing(of: status)
     }
 
-    /// The folder appears with its group and mode, or a concurrent write would take it for a private one.
+    /// Creates the folder by renaming a draft that has its group and mode, so that a concurrent write never sees it as private.
     private func makeSharedFolder(_ path: String, with sharing: FolderSharing) throws(SnapshotError) {
         let draft: String = Self.draftName(for: path.parentFolder + "/folder")
         guard inNewFolder({ unsafe mkdir(draft, 0o700) }) == 0 else { throw failure("create", path) }
@@ -207,11 +207,11 @@ package final class FolderStore: ObjectStore {
         let descriptor = unsafe open(folder, O_RDONLY | O_CLOEXEC | O_DIRECTORY)
         guard descriptor >= 0 else { throw failure("open", folder) }
         defer { close(descriptor) }
-        // Some file systems cannot do that for a folder.
+        // `EINVAL` means that the file system cannot synchronize a folder.
         guard fsync(descriptor) == 0 || errno == EINVAL else { throw failure("synchronize", folder) }
     }
 
-    /// Repeats a call from the offset that it has reached; returns how far it came, or `nil` after an error.
+    /// Repeats a partial read or write until `byteCount` or the end of the file; returns the bytes transferred, or `nil` after an error.
     private func transfer(_ byteCount: Int, _ call: (Int) -> Int) -> Int? {
         var offset = 0
         while offset < byteCount {
@@ -238,7 +238,7 @@ package final class FolderStore: ObjectStore {
 }
 
 extension String {
-    /// The folder that has this path in it, without a slash at its end; `/` and `.` are their own.
+    /// The parent folder of this path, without a trailing slash; `/` and `.` are their own parents.
     var parentFolder: String {
         guard let slash = dropLast().lastIndex(of: "/") else { return self == "/" ? "/" : "." }
         return slash == startIndex ? "/" : String(self[..<slash])
@@ -246,7 +246,7 @@ extension String {
 }
 
 extension stat {
-    /// In seconds since 1970.
+    /// The modification time, in seconds since 1970.
     fileprivate var modifiedAt: Int {
         #if canImport(Glibc)
             st_mtim.tv_sec

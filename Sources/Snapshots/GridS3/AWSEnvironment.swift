@@ -6,7 +6,7 @@ import GridSnapshotFormat
     private import Darwin
 #endif
 
-/// What the AWS SDKs take from around a process: its variables, and its profile in `~/.aws/config`.
+/// The settings that the AWS SDKs take from a process's environment variables, and from its profile in `~/.aws/config`.
 struct AWSEnvironment: Sendable {
     private static let names = [
         "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE",
@@ -20,10 +20,10 @@ struct AWSEnvironment: Sendable {
     private let variables: [String: String]
     private var profile = AWSProfile([], named: "")
 
-    /// What the process has of the variables that matter here.
+    /// The relevant environment variables of this process.
     static var processVariables: [String: String] {
         names.reduce(into: [:]) { found, name in
-            // The text is copied at once.
+            // Safe because the result of `getenv` is copied at once.
             found[name] = unsafe getenv(name).map { unsafe String(cString: $0) }
         }
     }
@@ -31,7 +31,7 @@ struct AWSEnvironment: Sendable {
     /// An empty variable counts as unset.
     init(_ variables: [String: String]) {
         self.variables = variables.filter { !$0.value.isEmpty }
-        // The file is optional, and a service is often kept out of its home folder.
+        // Errors are ignored, because the file is optional, and a service often has no access to its home folder.
         profile = AWSProfile((try? [UInt8](contentsOf: configurationFile)) ?? [], named: profileName)
     }
 
@@ -60,11 +60,11 @@ extension [UInt8] {
     /// Reads a file of settings or secrets, up to 1 MiB.
     init(contentsOf path: String) throws(SnapshotError) {
         var failure: SnapshotError {
-            // The text is copied at once.
+            // Safe because the result of `strerror` is copied at once.
             let reason = unsafe String(cString: strerror(errno))
             return SnapshotError(.unavailable, "cannot read \(path): \(reason)")
         }
-        // The path and the buffer are lent for one call. Opening a pipe would wait for its writer.
+        // Safe because `open` and `read` keep no pointer. Without `O_NONBLOCK`, opening a named pipe would wait for its writer.
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { throw failure }
         defer { close(descriptor) }

@@ -5,7 +5,7 @@ struct AWSProfile: Sendable {
     /// Lines before the first section count as the default profile.
     init(_ file: [UInt8], named profile: String) {
         var section = "default"
-        // That of a setting such as `s3 =`, whose own settings follow further to the right.
+        // The indentation of the current group, such as `s3 =`; its nested settings are indented further, and are skipped.
         var groupIndentation = Int.max
         for text in String(decoding: file, as: UTF8.self).trimmingPrefix("\u{FEFF}").split(
             whereSeparator: \.isNewline)
@@ -27,7 +27,7 @@ struct AWSProfile: Sendable {
     /// `name` is in lower case; an empty value counts as none.
     subscript(name: String) -> String? { values[name] }
 
-    /// A comment begins after white space.
+    /// The value without quotes or a trailing comment, which begins with `#` or `;` after white space; `nil` if it is empty.
     private static func value(in text: Substring) -> String? {
         let comment = zip(text.indices, text.dropFirst()).first { text[$0].isWhitespace && "#;".contains($1) }
         let value = text[..<(comment?.0 ?? text.endIndex)].trimmed.unquoted

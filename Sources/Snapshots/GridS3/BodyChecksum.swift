@@ -2,12 +2,12 @@ private import COpenSSL
 
 /// The checksum of an upload, which the server verifies, and which a bucket with Object Lock requires.
 ///
-/// Memory safety: the buffers are lent for one call, and have room for the longest digest and its encoding.
+/// Memory safety: OpenSSL keeps no pointer to the buffers, which have room for the longest digest and its encoding.
 struct BodyChecksum {
-    /// The line of the header.
+    /// The HTTP header line.
     let field: String
 
-    /// It is `Content-MD5`, because some servers refuse `x-amz-checksum-*`; SHA-256 serves where FIPS mode forbids MD5.
+    /// Uses `Content-MD5`, because some servers refuse `x-amz-checksum-*`, and falls back to SHA-256 where FIPS mode forbids MD5.
     init?(of body: [UInt8]) {
         guard
             let field = Self.digest("MD5", of: body).map({ "Content-MD5: \($0)" })
@@ -16,7 +16,7 @@ struct BodyChecksum {
         self.field = field
     }
 
-    /// In Base64.
+    /// The digest of `body` in Base64; `nil` if the algorithm is unavailable.
     private static func digest(_ algorithm: String, of body: [UInt8]) -> String? {
         var (digest, length) = ([UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE)), 0)
         guard unsafe EVP_Q_digest(nil, algorithm, nil, body, body.count, &digest, &length) == 1 else {

@@ -5,11 +5,11 @@ struct BucketLocation: Hashable, Sendable {
     private(set) var region: String
 
     private let bucket: String
-    /// `nil` for Amazon's in the region.
+    /// A custom endpoint; `nil` for Amazon's endpoint in `region`.
     private let endpoint: ServiceEndpoint?
     private let usesPathStyle: Bool
 
-    /// - Throws: what is wrong with the endpoint or the region.
+    /// - Throws: ``SnapshotError`` if the endpoint or the region is invalid.
     init(of bucket: String, _ access: BucketAccess, _ environment: AWSEnvironment) throws(SnapshotError) {
         region = access.region.isEmpty ? environment.region : access.region
         guard ServiceEndpoint.isRegion(region) else {
@@ -21,18 +21,18 @@ struct BucketLocation: Hashable, Sendable {
         endpoint = try given.map { (text) throws(SnapshotError) in
             try ServiceEndpoint(text, named: "the S3 endpoint")
         }
-        // A certificate covers one label in front of the server's name.
+        // A wildcard certificate covers only one label, so a bucket name with dots needs the path style.
         usesPathStyle = access.usesPathStyle ?? (given != nil || bucket.contains("."))
         self.bucket = bucket
     }
 
-    /// Without a slash at its end.
+    /// The URL of the bucket, without a trailing slash.
     var url: String {
         let endpoint = endpoint ?? ServiceEndpoint(of: "s3", in: region)
         return usesPathStyle ? "\(endpoint.url)/\(bucket)" : "\(endpoint.scheme)\(bucket).\(endpoint.rest)"
     }
 
-    /// The same bucket in the region that a server has named; an endpoint that was given stays.
+    /// The same bucket in the region that a server has named; a custom endpoint is kept.
     func moved(to region: String) -> BucketLocation {
         precondition(ServiceEndpoint.isRegion(region), "'\(region)' is no region")
         var moved = self

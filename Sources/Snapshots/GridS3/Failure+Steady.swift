@@ -1,7 +1,7 @@
 import GridHTTPClient
 
 extension HTTPCall.Failure {
-    /// The details with their remedy, and without the time that has passed, so that the same failure is logged once.
+    /// The error text with any remedy, and without the elapsed time, so that repeats of a failure are identical and are logged once.
     var steadyDetails: String {
         if isDistrusted { return details + "; for a private CA set snapshot.ca_file or AWS_CA_BUNDLE" }
         guard let start = details.firstRange(of: " after "),

@@ -1,13 +1,13 @@
-/// What an S3 server has answered, and what follows from it.
+/// The response of an S3 server, and whether the request should be retried.
 struct S3Answer {
     /// Whether the request is worth repeating.
     enum Remedy: Hashable {
         case none
-        /// The server is busy, or the request was harmed on its way.
+        /// Retry after a pause: the server is busy, or the request was damaged in transit.
         case patience
-        /// Temporary credentials have ended.
+        /// Retry with renewed credentials: the temporary ones have expired.
         case renewal
-        /// The key is unknown or wrong: it has just been replaced, or it never will work.
+        /// Retry once: the access key is unknown or wrong, but it may just have been rotated.
         case otherKey
     }
 
@@ -15,7 +15,7 @@ struct S3Answer {
 
     let status: Int
     let body: [UInt8]
-    /// Such as `NoSuchKey`.
+    /// The S3 error code, such as `NoSuchKey`.
     let code: String?
     /// Where the bucket is, if the request has failed for going to, or being signed for, another region.
     let rightRegion: String?

@@ -8,9 +8,9 @@ import GridSnapshotFormat
     private import Darwin
 #endif
 
-/// Sends signed requests to one bucket, and repeats those that may succeed then; all of them are idempotent.
+/// Sends signed requests to one bucket, and retries those that fail transiently; all requests are idempotent.
 ///
-/// The pauses of one request add up to less than four seconds. Longer outages are the caller's matter.
+/// The pauses between the retries of a request add up to less than four seconds. The caller has to handle longer outages.
 final class S3Client: Sendable {
     struct Request {
         let method: String
@@ -26,22 +26,22 @@ final class S3Client: Sendable {
     }
 
     private static let maximumAttemptCount = 7
-    /// Doubled for each attempt that has failed.
+    /// The range of the random backoff, which doubles with each failed attempt.
     private static let pauseInMicroseconds: ClosedRange<UInt32> = 15_000...30_000
-    /// After how long a request is not repeated any more, and how long a server may be silent.
+    /// The timeout after which a request is no longer retried, and also the longest time that a server may be silent.
     private static let patience = Duration.seconds(10)
     private static let maximumAnswerByteCount = 1 << 30 + 16 << 20
 
-    /// What errors call the place.
+    /// The name of the store in error messages.
     private let name: String
     private let location: Locked<BucketLocation>
     private let authoritiesFile: String?
     private let source: CredentialSource
     private let cache = CredentialCache()
 
-    /// Asks nobody yet.
+    /// Validates the settings without contacting a server.
     ///
-    /// - Throws: what is wrong with the endpoint, the region, the CA certificates or the credentials.
+    /// - Throws: ``SnapshotError`` if the endpoint, the region, the CA certificates or the credentials are unusable.
     init(of bucket: String, named name: String, _ access: BucketAccess, _ environment: AWSEnvironment)
         throws(SnapshotError)
     {
@@ -56,9 +56,9 @@ final class S3Client: Sendable {
 
     var url: String { location.withLock { $0.url } }
 
-    /// Returns the last answer, whatever its status.
+    /// Sends the request with retries, and returns the last response, whatever its status.
     ///
-    /// - Throws: that there is none, as `.unavailable`.
+    /// - Throws: ``SnapshotError`` with `.unavailable` if the last attempt got no response.
     func send(_ request: Request) throws(SnapshotError) -> S3Answer {
         let end = ContinuousClock.now + Self.patience
         var (place, hasMoved, attemptCount) = (location.withLock { $0 }, false, 0)

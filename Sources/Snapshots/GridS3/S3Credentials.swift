@@ -21,7 +21,7 @@ struct S3Credentials: Hashable, Sendable {
     }
 
     init(keyID: String, secret: String, token: String?, from origin: String) throws(SnapshotError) {
-        // They become part of a header.
+        // These values go into an HTTP header, so they must be visible ASCII.
         guard !keyID.isEmpty, !secret.isEmpty, (keyID + secret + (token ?? "")).isVisibleASCII else {
             throw SnapshotError(
                 .unavailable,

@@ -12,9 +12,9 @@ package struct S3Store: ObjectStore {
     private let prefix: String
     private let client: S3Client
 
-    /// Asks nobody yet; without an `environment` that of the process counts.
+    /// Makes a store without contacting a server; `environment` defaults to the variables of this process.
     ///
-    /// - Throws: what is wrong with the endpoint, the region, the CA certificates or the credentials.
+    /// - Throws: ``SnapshotError`` if the endpoint, the region, the CA certificates or the credentials are unusable.
     package init(bucket: String, prefix: String, _ access: BucketAccess, environment: [String: String]? = nil)
         throws(SnapshotError)
     {
@@ -25,7 +25,7 @@ package struct S3Store: ObjectStore {
             AWSEnvironment(environment ?? AWSEnvironment.processVariables))
     }
 
-    /// Of the bucket, without a slash at its end.
+    /// The URL of the bucket, without a trailing slash.
     var url: String { client.url }
 
     package func write(_ bytes: [UInt8], to name: String) throws(SnapshotError) {

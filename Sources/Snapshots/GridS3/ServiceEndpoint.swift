@@ -2,18 +2,18 @@ import GridSnapshotFormat
 
 /// The URL of an AWS service, or of a server that stands in for it.
 struct ServiceEndpoint: Hashable, Sendable {
-    /// With `://`.
+    /// The scheme, including `://`.
     let scheme: String
     /// The host, the port and the path, without a slash at the end.
     let rest: String
 
-    /// Amazon's own.
+    /// Amazon's endpoint for `service` in `region`.
     init(of service: String, in region: String) {
         scheme = "https://"
         rest = "\(service).\(region).amazonaws.com" + (region.hasPrefix("cn-") ? ".cn" : "")
     }
 
-    /// `name` is what an error calls it; the error does not repeat the text, which may hold a password.
+    /// Parses a URL; an error calls it `name` and does not quote `text`, which may hold a password.
     init(_ text: String, named name: String) throws(SnapshotError) {
         var text = text
         while text.hasSuffix("/") { text.removeLast() }

@@ -12,7 +12,7 @@ struct XMLLeaves {
         var leaves: [(path: String, text: String)] = []
     }
 
-    /// Paths are such as `Error/Code`.
+    /// The text of each element, with its path, such as `Error/Code`.
     let all: [(path: String, text: String)]
 
     /// `nil` when the document is not well-formed, or not complete.
@@ -34,7 +34,7 @@ struct XMLLeaves {
             },
             { context, _ in
                 guard let collector = unsafe XMLLeaves.collector(context) else { return }
-                // What S3 answers is three elements deep, and what STS answers four.
+                // Deeper elements are skipped: responses of S3 are three elements deep, and those of STS four.
                 if collector.path.count <= 4 {
                     collector.leaves.append(
                         (

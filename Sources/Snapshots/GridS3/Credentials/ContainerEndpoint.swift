@@ -19,10 +19,10 @@ struct ContainerEndpoint: Hashable, Sendable {
     }
 
     private static let ecsHost = "169.254.170.2"
-    /// Besides `127.0.0.0/8`, the hosts that are asked without TLS: this machine, and the agents of ECS and EKS.
+    /// The hosts besides `127.0.0.0/8` that may be used without TLS: this machine, and the agents of ECS and EKS.
     private static let plainHosts = ["localhost", "[::1]", ecsHost, "169.254.170.23", "[fd00:ec2::23]"]
 
-    /// Its path is a secret on ECS, so no error has it.
+    /// The endpoint's URL, which errors must not include, because its path is a secret on ECS.
     let url: String
 
     private let token: String?
@@ -30,7 +30,7 @@ struct ContainerEndpoint: Hashable, Sendable {
 
     /// `nil` when the environment names no endpoint.
     ///
-    /// - Throws: that the token and the credentials would cross a network unencrypted.
+    /// - Throws: ``SnapshotError`` if the URL is invalid, or if the token and the credentials would cross a network unencrypted.
     init?(_ environment: AWSEnvironment) throws(SnapshotError) {
         if let path = environment["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"] {
             guard path.hasPrefix("/"), path.isVisibleASCII else {
@@ -56,10 +56,10 @@ struct ContainerEndpoint: Hashable, Sendable {
 
     func lease(trusting authoritiesFile: String?) throws(SnapshotError) -> CredentialLease {
         var call = HTTPCall("GET", url, fields: ["Accept: application/json"] + (try authorization()))
-        // A proxy would read the credentials, and reach its own agent.
+        // Plain HTTP bypasses any proxy, which could read the credentials and would reach the agent of its own machine.
         (call.isDirect, call.authoritiesFile) = (url.hasPrefix("http://"), authoritiesFile)
         return try CredentialLease(from: "the container endpoint", by: call, tokenField: "Token") { body in
-            // The problem would quote the answer.
+            // The decoding error is dropped, because it could quote the credentials.
             (try? JSONDecoder().decode([String: Field].self, from: Data(body)))?.compactMapValues(\.text)
                 ?? [:]
         }

@@ -3,26 +3,26 @@ import GridSnapshotFormat
 
 /// Keeps the temporary credentials that a server has issued, and renews them before they expire or when S3 refuses them.
 ///
-/// While a renewal fails, the old ones are used until S3 refuses them. So the local clock never ends credentials that work.
+/// While renewal fails, the old credentials are used until S3 refuses them, so a wrong local clock never discards working ones.
 final class CredentialCache: Sendable {
     private struct State {
         var outcome: Result<S3Credentials, SnapshotError>
         var answeredAt: ContinuousClock.Instant
-        /// How long after that the server is asked again; `nil` for never.
+        /// How long after `answeredAt` the credentials are fetched again; `nil` for never.
         var term: Duration?
         var isRefused = false
     }
 
-    /// How long before their end credentials are renewed, unless that is more than half of their life.
+    /// How long before their expiry credentials are renewed, unless that is more than half of their lifetime.
     private static let margin = Duration.seconds(300)
-    /// The server is not asked more often, however many requests fail.
+    /// The minimum time between fetches, however many requests fail.
     private static let minimumTerm = Duration.seconds(1)
     /// The pause after a failed renewal, while the old credentials work.
     private static let retryInterval = Duration.seconds(30)
 
     private let state = Locked<State?>(nil)
 
-    /// Calls `fetch` if it is time; other callers wait for its result instead of asking too.
+    /// Returns the cached credentials, and calls `fetch` first if renewal is due; concurrent callers wait for that one fetch.
     func credentials(
         now: () -> ContinuousClock.Instant = { .now }, fetch: () throws(SnapshotError) -> CredentialLease
     ) throws(SnapshotError) -> S3Credentials {

@@ -7,12 +7,12 @@ import GridSnapshotFormat
     private import Darwin
 #endif
 
-/// Credentials that a server has issued for a while.
+/// Temporary credentials that a server has issued.
 struct CredentialLease: Hashable, Sendable {
     private static let timeout = Duration.seconds(5)
 
     let credentials: S3Credentials
-    /// What is left of it now; `nil` when the server has not said so.
+    /// The remaining lifetime when the credentials were received; `nil` if the server gave no expiry.
     let lifetime: Duration?
 
     /// Seconds since 1970 of a time in RFC 3339, such as `2030-01-02T03:04:05.6+01:00`.
@@ -25,13 +25,13 @@ struct CredentialLease: Hashable, Sendable {
         unsafe (time.tm_year, time.tm_mon, time.tm_mday) = (numbers[0] - 1900, numbers[1] - 1, numbers[2])
         unsafe (time.tm_hour, time.tm_min, time.tm_sec) = (numbers[3], numbers[4], numbers[5])
         let minutes = offset.reduce(0) { $0 * 60 + $1 }
-        // The structure is lent for the call, and its one pointer is null.
+        // Safe because `timegm` does not keep the pointer, and the structure's only pointer field is null.
         return unsafe timegm(&time) - (zone.first == "-" ? -minutes : minutes) * 60
     }
 }
 
 extension CredentialLease {
-    /// Sends `call` to the server that errors call `name`; `parse` gives the fields of its answer by their names.
+    /// Fetches credentials with `call`; `name` describes the server in errors, and `parse` extracts the fields of the response by name.
     ///
     /// An error has the status and the code of the answer, but none of its other text, which may repeat a token.
     init(

@@ -5,14 +5,14 @@ import GridSnapshotFormat
 /// The instance metadata service is never asked.
 enum CredentialSource: Hashable, Sendable {
     case environment(S3Credentials)
-    /// It is read for each request, because temporary credentials are renewed in their file.
+    /// The file is read for each request, because temporary credentials are renewed in it.
     case file(String, profile: String)
     case webIdentity(WebIdentity)
     case container(ContainerEndpoint)
 
-    /// Asks no server; `file` is empty when none was named.
+    /// Selects the source without contacting a server; `file` is empty if no credentials file is configured.
     ///
-    /// - Throws: that there is no source, or what is wrong with the first.
+    /// - Throws: ``SnapshotError`` if there is no source, or if the first one is invalid.
     init(file: String, region: String, _ environment: AWSEnvironment) throws(SnapshotError) {
         let profile = environment.profileName
         // A file that cannot be used is passed over, and explained below if nothing else is left.
@@ -47,7 +47,7 @@ enum CredentialSource: Hashable, Sendable {
         }
     }
 
-    /// Those to sign the next request with; a server may be asked for them, on the calling thread.
+    /// The credentials for signing the next request; fetching them from a server may block the calling thread.
     func credentials(through cache: CredentialCache, authoritiesFile: String?) throws(SnapshotError)
         -> S3Credentials
     {

@@ -30,10 +30,10 @@ struct WebIdentity: Hashable, Sendable {
         sessionName = environment["AWS_ROLE_SESSION_NAME"] ?? "gridcache"
     }
 
-    /// The file is read each time, because the token is rotated in it.
+    /// Exchanges the token for credentials; the file is read each time, because the token is rotated in it.
     func lease(trusting authoritiesFile: String?) throws(SnapshotError) -> CredentialLease {
         let token = String(decoding: try [UInt8](contentsOf: tokenFile), as: UTF8.self)[...].trimmed
-        // In the body the token stays out of the logs of servers.
+        // The token goes into the body and not the URL, which keeps it out of server logs.
         let form = [
             ("Action", "AssumeRoleWithWebIdentity"), ("Version", "2011-06-15"), ("RoleArn", role),
             ("RoleSessionName", sessionName), ("WebIdentityToken", String(token)),
