@@ -2,9 +2,9 @@ internal import GridCache
 internal import GridNode
 
 extension GridCache.Options {
-    /// What a simulated member is told that has these options.
+    /// The validated settings for a simulated member with these options.
     ///
-    /// Names, addresses and seeds are the simulated world's to give.
+    /// The member's name, addresses and seeds are ignored, because the simulation assigns them.
     ///
     /// - Throws: `GridCacheError.invalidOptions` with every problem.
     var checkedMemberSettings: MemberSettings {
@@ -14,7 +14,7 @@ extension GridCache.Options {
             options.listenAddress = "127.0.0.1:0"
             options.bindAddress = ""
             options.seeds = []
-            // A seed must replay alike in every container.
+            // The container's memory limit is ignored, so that a simulation seed gives the same run in every container.
             options.memoryLimitInBytes = chosenMemoryLimitInBytes ?? Self.memoryLimit(inContainerOf: nil)
             _ = try options.runtimeConfiguration()
             return options.memberSettings

@@ -3,7 +3,7 @@ internal import GridDeterminism
 internal import GridNode
 internal import GridSimulatedCluster
 
-/// A simulated world that tasks and threads use in turn, and the timers of the code that runs beside it.
+/// A simulated cluster behind a lock, with the virtual-time timers of the library code that runs outside the simulation.
 final class SharedWorld: Sendable {
     private struct Timer {
         let dueAt: Instant
@@ -13,7 +13,7 @@ final class SharedWorld: Sendable {
     private struct Timers {
         var pending: [UInt64: Timer] = [:]
         var nextNumber: UInt64 = 0
-        /// None is due earlier.
+        /// A lower bound on the deadlines of the pending timers.
         var earliest = Instant.distantFuture
         var sleeperCount = 0
     }
@@ -28,7 +28,7 @@ final class SharedWorld: Sendable {
         world = Locked(SimulatedCluster(ClusterLayout(members: members, network: network), seed: seed))
     }
 
-    /// Calls `body` when no other call is under way; `body` must not use the world in another way.
+    /// Calls `body` with exclusive access to the cluster; `body` must not call back into this object.
     ///
     /// Timers that have come due meanwhile fire afterwards.
     func use<Result, Failure: Error>(
@@ -38,7 +38,7 @@ final class SharedWorld: Sendable {
         return try world.withLock { (world) throws(Failure) in try body(world) }
     }
 
-    /// Calls `body` when so much virtual time has passed; returns what cancels that.
+    /// Calls `body` after `delay` in virtual time; returns a closure that cancels the call.
     func schedule(after delay: Duration, _ body: @escaping @Sendable () -> Void) -> @Sendable () -> Void {
         let dueAt = world.withLock { $0.now } + delay
         let number = timers.withLock { timers in
@@ -50,7 +50,7 @@ final class SharedWorld: Sendable {
         return { [weak self] in self?.timers.withLock { $0.pending[number] = nil } }
     }
 
-    /// Whether a task waits for a message, which arrives only while somebody lets time pass.
+    /// Whether a task is waiting for an invalidation, which arrives only while another task advances virtual time.
     var hasSleepers: Bool { timers.withLock { $0.sleeperCount > 0 } }
 
     func countSleepers(by step: Int) { timers.withLock { $0.sleeperCount += step } }

@@ -11,7 +11,7 @@ internal import GridVersioning
 
 /// One process of a simulated member, as its `GridCache` uses it.
 ///
-/// An operation is carried out while its caller waits: virtual time passes until the answer is there.
+/// Operations run synchronously: each advances virtual time until its answer arrives.
 final class SimulatedHost: NodeHost {
     let identity: LinkIdentity
     let replica: Replica
@@ -20,7 +20,7 @@ final class SimulatedHost: NodeHost {
     private let world: SharedWorld
     private let initialMembers: Locked<InitialMembers>
 
-    /// In which steps of virtual time a member looks for its initial members.
+    /// How far virtual time advances between checks for the initial members.
     private static let waitingStep = Duration.milliseconds(10)
 
     init(
@@ -33,7 +33,7 @@ final class SimulatedHost: NodeHost {
         self.member = member
         self.world = world
         initialMembers = Locked(initial)
-        // Those that the member sees already count.
+        // Reading the overview counts the members that are already visible toward the initial members.
         _ = overview
     }
 
@@ -42,7 +42,7 @@ final class SimulatedHost: NodeHost {
         return .simulated {
             world.use { world in
                 let now = world.moment(of: member)
-                // A process that has ended answers nobody from the memory that it had.
+                // A process that has ended must not serve reads from its old store.
                 if world.process(of: member)?.life != life { replica.refuseRequests() }
                 return now
             }
@@ -82,7 +82,7 @@ final class SimulatedHost: NodeHost {
         _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?,
         _ concern: GridReplication.WriteConcern
     ) throws(OperationFailure) -> Version? {
-        // The world keeps an account of the request, so it is copied after all.
+        // The simulation records the request, so the key and the value have to be copied here.
         let update = EntryUpdate(
             key: [UInt8](copying: key), value: .store([UInt8](copying: value)),
             expiry: expiry.map { .at($0) } ?? .never)
@@ -96,7 +96,7 @@ final class SimulatedHost: NodeHost {
     func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void) {
         let answer = world.use { $0.request(request, life: life, of: member) }
         switch request {
-        // A claim is no news to those who wait.
+        // Claiming a loader's lease does not wake the waiting tasks, so there is nothing to deliver.
         case .update(let update, _) where update.labelling == .leasing && update.reportsPrevious: break
         case .update, .transaction: deliverNews()
         case .read, .boundedRead, .orderedRead: break
@@ -119,7 +119,7 @@ final class SimulatedHost: NodeHost {
     func publish(_ message: ChannelMessage) {
         world.use { world in
             world.publish(message, life: life, of: member)
-            // Its answer follows the message.
+            // The query is answered only after the message has been sent.
             _ = world.clusterQuery(.visibility, life: life, of: member)
             world.advance(by: world.newsTime)
         }
@@ -133,7 +133,7 @@ final class SimulatedHost: NodeHost {
         world.schedule(after: delay, body)
     }
 
-    /// What is under way arrives; after that, time passes only when other tasks let it.
+    /// Delivers the messages in flight, then waits for `alarm`, which from then on depends on other tasks advancing virtual time.
     func waitForInvalidation(_ alarm: Alarm) async {
         world.countSleepers(by: 1)
         world.use { world in _ = world.live(until: world.now + world.newsTime) { alarm.isRung } }
@@ -153,15 +153,15 @@ final class SimulatedHost: NodeHost {
         world.use { $0.stop(life: life, of: member) }
     }
 
-    /// The process lives as long as its cluster, whether or not the test holds its cache.
+    /// Does nothing, because the process lives as long as its cluster, whether or not the test holds its cache.
     func cacheWasReleased() {}
 }
 
 extension SimulatedCluster {
-    /// After how long every member has heard of a change, also over a new connection.
+    /// The time that an update needs to reach every member, even over a new connection.
     fileprivate var newsTime: Duration { .milliseconds(30) + networkConditions.meanDelay * 16 }
 
-    /// What a process knows of the cluster; nothing when its life is over.
+    /// The view that one process of a member has of the cluster; empty if that process has ended.
     fileprivate func overview(ofLife life: Int, of member: Int) -> NodeOverview {
         var overview = NodeOverview()
         guard let view = view(ofLife: life, of: member) else { return overview }

@@ -3,19 +3,19 @@ internal import GridDeterminism
 internal import GridSimulatedCluster
 
 extension TestCluster {
-    /// A member of a test cluster over all its processes: what it is, and what can happen to it.
+    /// A member of a test cluster, across its restarts, with its state and the faults that a test can inject.
     public struct Member: Sendable {
         let cluster: TestCluster
         /// The position of the member in the cluster, from 0.
         public let index: Int
 
-        /// What the process of a member does.
+        /// The state of a member's process.
         public enum State: Hashable, Sendable {
-            /// It runs.
+            /// The process is running.
             case running
-            /// It is paused and resumes by itself.
+            /// The process is paused, and will resume by itself.
             case paused
-            /// It crashed, left, or was shut down.
+            /// The process crashed, left the cluster, or was shut down.
             case down
         }
 
@@ -24,12 +24,11 @@ extension TestCluster {
 
         /// The cache in the member's process, for the code under test.
         ///
-        /// A restart is a new process with a new cache, so ask again afterwards. The cache of a process that has
-        /// ended throws `GridCacheError.shutDown`. A call to the cache of a member that stands still waits until the member
-        /// goes on, in virtual time.
+        /// A restart creates a new process with a new cache, so read this property again afterwards. The cache of a process that has ended
+        /// throws `GridCacheError.shutDown`. A call to the cache of a paused member waits, in virtual time, until the member resumes.
         public var cache: GridCache { cluster.cache(of: index) }
 
-        /// What the member's process does now.
+        /// The current state of the member's process.
         public var state: State {
             cluster.world.use { world in
                 guard world.process(of: index) != nil else { return .down }
@@ -39,18 +38,18 @@ extension TestCluster {
 
         // MARK: Faults
 
-        // Each happens now, or when `delay` has passed in virtual time, whatever call is under way then.
+        // Each fault happens now, or after `delay` in virtual time, even in the middle of a call.
 
         /// Ends the member's process at once; what it held in memory is lost.
         ///
-        /// With a `delay` it happens when so much virtual time has passed, also in the middle of a call:
+        /// With a `delay`, the crash happens after that much virtual time, even in the middle of a call:
         ///
         ///     cluster[2].crash(after: .milliseconds(3))
         ///     let value = try await cluster[0].cache.get("session:1")
         ///
-        /// All faults can be planned so. One that is impossible when its time has come has no effect.
+        /// Every fault can be scheduled this way. A fault that is impossible when it is due has no effect.
         ///
-        /// The seed decides whether its connections are reset or the whole machine stops responding.
+        /// The seed decides whether the member's connections are reset or its whole machine stops responding.
         ///
         /// - Precondition: the member's process has not ended, if it is to crash now.
         public func crash(after delay: Duration = .zero) {
@@ -69,7 +68,7 @@ extension TestCluster {
 
         /// Pauses the member's process, as an overloaded machine would.
         ///
-        /// It misses everything, catches up afterwards, and may find itself declared dead.
+        /// The member handles no events meanwhile, catches up afterwards, and may find that it was declared dead.
         ///
         /// - Precondition: the member's process has not ended, if it is to be paused now, and `duration` is not negative.
         public func pause(for duration: Duration, after delay: Duration = .zero) {
@@ -88,7 +87,7 @@ extension TestCluster {
             undergo(.suspend([index], duration, byHypervisor: byHypervisor), after: delay, as: "be suspended")
         }
 
-        /// Makes everything that the member's process does take `step` longer, one event after the other.
+        /// Makes each event that the member's process handles take `step` longer, so that events queue up.
         ///
         /// - Precondition: the member's process has not ended, if it is to be slowed down now, and no duration is negative.
         public func slowDown(by step: Duration, for duration: Duration, after delay: Duration = .zero) {
@@ -96,7 +95,7 @@ extension TestCluster {
             undergo(.slow([index], step: step, duration), after: delay, as: "be slowed down")
         }
 
-        /// Holds back whatever is sent to or from the member; all of it arrives when `duration` is over.
+        /// Holds back all traffic to and from the member, and delivers it when `duration` is over.
         ///
         /// - Precondition: `duration` is not negative.
         public func clog(for duration: Duration, after delay: Duration = .zero) {
@@ -106,8 +105,8 @@ extension TestCluster {
 
         /// Makes the member leave gracefully: it hands off its slots, notifies the others and exits.
         ///
-        /// It returns when that is done; virtual time passes. The member's own `shutdown()` does the same. With a `delay` it
-        /// returns at once, and the member leaves by itself when that has passed.
+        /// The call advances virtual time until the member has left, as the member's own `shutdown()` does. With a `delay`, the call
+        /// returns at once, and the member leaves after that delay.
         ///
         /// - Precondition: the member's process has not ended, if it is to leave now.
         public func leave(after delay: Duration = .zero) {
@@ -121,7 +120,7 @@ extension TestCluster {
 
         /// Sets the member's wall clock forward or, by a negative `duration`, back, in whole milliseconds.
         ///
-        /// Expiry follows the wall clock. The versions of writes follow a jump ahead only when other members have made it, too.
+        /// Expiry follows the wall clock. The versions of writes follow a forward jump only when other members' clocks have jumped too.
         public func stepClock(by duration: Duration, after delay: Duration = .zero) {
             let (seconds, attoseconds) = duration.components
             require(abs(seconds) < 1 << 40, "a step of the clock by \(duration)")

@@ -12,8 +12,8 @@ extension TestCluster {
 
     /// Partitions the network: members of different groups can no longer reach each other.
     ///
-    /// A member that is in no group is cut off alone. It adds to what is blocked already, until ``heal()``. Members are
-    /// named by their positions.
+    /// Members are identified by their positions, and a member that is in no group is isolated. The partition adds to any earlier
+    /// partitions and blocks, and lasts until ``heal()``.
     ///
     /// - Precondition: every position is that of a member, and none is given twice.
     public func partition(_ groups: [Int]..., after delay: Duration = .zero) {
@@ -37,7 +37,7 @@ extension TestCluster {
     /// Removes all partitions and blocks; without effect when there are none.
     public func heal(after delay: Duration = .zero) { undergo(.heal, after: delay) }
 
-    /// Lets something go wrong now, or when `delay` has passed, also in the middle of a call.
+    /// Injects a fault now or after `delay`, even in the middle of a call.
     func undergo(_ fault: Fault, after delay: Duration) {
         require(delay >= .zero, "nothing can happen \(delay) from now")
         world.use { $0.undergo(fault, after: delay) }
@@ -51,12 +51,11 @@ extension TestCluster {
 extension TestCluster {
     /// How the simulated network behaves where it is not blocked.
     ///
-    /// Connections are streams, as those of TCP: what is lost is sent again and comes late. Too much loss breaks a
-    /// connection.
+    /// Connections are streams, as in TCP: lost segments are retransmitted and arrive late. Too much loss breaks a connection.
     public struct NetworkConditions: Hashable, Sendable {
-        /// The shortest time from one member to another.
+        /// The minimum one-way delay between two members.
         public var minimumDelay = Duration.microseconds(100)
-        /// The mean time; what exceeds the minimum is distributed exponentially.
+        /// The mean one-way delay; the part above the minimum is exponentially distributed.
         public var meanDelay = Duration.microseconds(300)
         /// The share of segments that are lost, from 0 to 1.
         public var lossRate = 0.0

@@ -13,16 +13,16 @@ internal import GridSimulatedCluster
 ///     cluster.advance(by: .seconds(10))
 ///     let value = try await cluster[1].cache.get("session:1")
 ///
-/// The members run the code that runs in production; only clocks, sockets and chance are simulated. Each member has a
-/// real `GridCache`, to be handed to the code under test.
+/// The members run the production code; only clocks, sockets and randomness are simulated. Each member has a real `GridCache`, which you
+/// pass to the code under test.
 ///
-/// **Time** stands still between calls. It passes in ``advance(by:)``, in ``settle(within:)``, while an operation waits
-/// for other members, and while somebody sleeps on the ``clock``. It costs no real time but that of computing. Whatever can go
-/// wrong can be planned for a later moment, also within a call: `cluster[3].crash(after: .milliseconds(3))`.
+/// **Time** stands still between calls. It passes in ``advance(by:)``, in ``settle(within:)``, while an operation waits for other members,
+/// and while a task sleeps on the ``clock``. It takes only as much real time as the computation needs. Every fault can be scheduled for a
+/// later moment, even one in the middle of a call: `cluster[3].crash(after: .milliseconds(3))`.
 ///
-/// **Determinism.** The same seed and the same calls in the same order give the same result, to the last byte. All
-/// calls may be made from any task or thread; they take their turns, and each is over before the next one begins. The
-/// order of calls from several tasks is that of the tasks, and no seed decides it.
+/// **Determinism.** The same seed and the same calls in the same order give the same result, to the last byte. Calls may come from any task
+/// or thread, and run one at a time. The order of calls from several tasks depends on how those tasks are scheduled, which the seed does
+/// not control.
 public final class TestCluster: Sendable {
     /// The seed of everything that is random.
     public let seed: UInt64
@@ -39,10 +39,10 @@ public final class TestCluster: Sendable {
         let cache: GridCache
     }
 
-    /// Starts a cluster of equal members; when it returns, they have found one another and settled.
+    /// Starts a cluster of identically configured members, and returns when they have found one another and settled.
     ///
-    /// The members are named a, b, c and so on. The simulated world gives them names, addresses and seeds; what
-    /// `options` say of these, and of threads, has no meaning here.
+    /// The members are named a, b, c and so on. The simulation assigns their names, addresses and seeds, so it ignores those settings in
+    /// `options`, and the thread count too.
     ///
     /// - Throws: `GridCacheError.invalidOptions`, or ``TestClusterError/notSettled(after:disagreements:account:)`` when
     ///   the network is too bad for a cluster.
@@ -58,10 +58,10 @@ public final class TestCluster: Sendable {
 
     /// Starts a cluster of members with options of their own, for example in different zones.
     ///
-    /// As ``init(memberCount:seed:options:network:)`` otherwise.
+    /// In all other respects it behaves like ``init(memberCount:seed:options:network:)``.
     ///
     /// - Throws: `GridCacheError.invalidOptions`, or ``TestClusterError/notSettled(after:disagreements:account:)``; the
-    ///   members never find one another if their options differ in what all members of a cluster must agree in.
+    ///   members never find one another if they differ in a setting that must be the same throughout a cluster.
     /// - Precondition: there is at least one member.
     public init(
         members options: [GridCache.Options], seed: UInt64 = 1,
@@ -99,7 +99,7 @@ public final class TestCluster: Sendable {
 
     /// The positions of the owners of `key`, the primary first.
     ///
-    /// It is the view of the first member that runs and is ready; empty when there is none.
+    /// The result comes from the placement of the first member that is running and ready, and is empty if there is no such member.
     public func owners(of key: some CacheBytes) -> [Int] {
         let key = key.withCacheBytes { bytes in bytes.indices.map { bytes[$0] } }
         return world.use { $0.owners(ofKey: key) }
@@ -133,18 +133,18 @@ public final class TestCluster: Sendable {
         world.use { $0.advance(by: duration) }
     }
 
-    /// Lets virtual time pass until so much has elapsed since the cluster was made; none if it has already.
+    /// Advances virtual time to `elapsed` after the cluster's creation, unless that moment has passed.
     func advance(to elapsed: Duration) {
         world.use { $0.advance(by: max(.zero, elapsed - $0.now.elapsed(since: .zero))) }
     }
 
     /// Advances virtual time until the cluster has settled.
     ///
-    /// That is so when all members that run see exactly the members that run, place the keys alike and have received what
-    /// they own, when nothing waits to be replicated, and all owners of every key hold the same value.
+    /// A cluster has settled when all running members see exactly the running members, agree on the placement and have received the slots
+    /// that they own, no change waits to be replicated, and all owners of every key hold the same value.
     ///
     /// - Throws: ``TestClusterError/notSettled(after:disagreements:account:)`` when that takes longer than `patience`,
-    ///   for example because nobody has healed a partition.
+    ///   for example because a partition was not healed.
     public func settle(within patience: Duration = .seconds(60)) throws(TestClusterError) {
         require(patience >= .zero, "a negative time to settle: \(patience)")
         let (disagreements, account) = world.use { world in
@@ -164,8 +164,7 @@ public final class TestCluster: Sendable {
     /// member's own memory. It ends after 20,000 lines.
     public var account: String { world.use { $0.account }.joined(separator: "\n") }
 
-    /// Checks what must hold at any time: stores are consistent, clocks do not run away, queues are bounded, nobody who is
-    /// reachable was declared dead.
+    /// Checks that stores are consistent, clocks do not run away, queues are bounded, and no reachable member was declared dead.
     ///
     /// A test of your app need not call it: it finds defects of GridCache, which you should report with the seed.
     ///

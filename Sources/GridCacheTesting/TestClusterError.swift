@@ -11,7 +11,7 @@ public enum TestClusterError: Error, Hashable, Sendable {
 }
 
 extension TestClusterError: CustomStringConvertible {
-    /// What does not agree, and what happened before.
+    /// The disagreements with the latest events, or the violated invariant.
     public var description: String {
         switch self {
         case .notSettled(let patience, let disagreements, let account):

@@ -4,7 +4,7 @@ extension TestCluster {
     /// A clock that shows the cluster's virtual time, for code under test that takes a `Clock`.
     public var clock: VirtualClock { VirtualClock(cluster: self) }
 
-    /// The virtual time of a cluster as a Swift `Clock`: whoever sleeps on it lets the time of the cluster pass.
+    /// The virtual time of a cluster as a Swift `Clock`; sleeping on it advances the cluster's time.
     public struct VirtualClock: Clock {
         let cluster: TestCluster
 
