@@ -4,7 +4,7 @@ private import GridIdentity
 private import GridReplication
 
 extension GridCache.Options {
-    /// What a member takes of a node's configuration.
+    /// Makes the options of an embedded member from a sidecar's configuration.
     package init(_ configuration: SidecarConfiguration) {
         let (node, network) = (configuration.node, configuration.network)
         self.init()
@@ -29,7 +29,7 @@ extension GridCache.Options {
         snapshots = SnapshotOptions(configuration.snapshot)
     }
 
-    /// What members prove to one another.
+    /// How members authenticate each other: by certificate, by shared secret, or not at all.
     private static func authentication(of configuration: SidecarConfiguration) -> GridCache.Authentication {
         let network = configuration.network
         if network.hasCertificate {

@@ -11,13 +11,13 @@ public final class LogHook: Sendable {
         case debug, info, warning, error
     }
 
-    /// Something that has happened.
+    /// One entry of the log.
     public struct Event: Hashable, Sendable {
-        /// How important it is.
+        /// The severity of the event.
         public let level: Level
-        /// What has happened, such as `member.joined`.
+        /// The name of the event, such as `member.joined`.
         public let name: String
-        /// The particulars.
+        /// The fields of the event, by name.
         public let metadata: [String: String]
     }
 

@@ -9,13 +9,13 @@ private import GridRuntime
 ///     let operations = try OperationsServer(for: cache)       // 127.0.0.1:7980
 ///     try await operations.run()                              // serves until the task is cancelled
 public final class OperationsServer: Sendable {
-    /// Where the server listens, and for whom.
+    /// The address of the server, and its access control.
     public struct Options: Hashable, Sendable {
         /// The address as `HOST:PORT`; port 0 lets the system choose.
         public var listenAddress = "127.0.0.1:7980"
         /// The bearer token that requests other than probes must show.
         public var token: String?
-        /// Without a token, the DNS names under which the port may be asked; a leading dot stands for a domain.
+        /// The DNS names by which clients may address the server if there is no token; a leading dot stands for a domain.
         public var hostNames: [String] = []
         /// Whether the server may listen on a non-loopback address without a token.
         public var isInsecureListeningAllowed = false
@@ -29,7 +29,7 @@ public final class OperationsServer: Sendable {
     private let server: AdminServer
     private let log: EventHandler
 
-    /// Claims the port; `gridctl log-level` changes the level of `log`.
+    /// Binds the port; `gridctl log-level` changes the level of `log`.
     ///
     /// - Throws: `GridCacheError.invalidOptions` or `GridCacheError.cannotListen`.
     public init(for cache: GridCache, options: Options = Options(), log: LogHook? = nil)

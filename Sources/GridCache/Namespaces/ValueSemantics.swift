@@ -47,12 +47,13 @@ struct ValueSemantics {
     private static func fieldTypes<Value>(of type: Value.Type) -> [Any.Type] {
         var types: [Any.Type] = []
         #if os(Linux)
-            // The runtime crashes when it is asked for the fields of an existential. It tells the kind of a type only for a field.
+            // `_forEachField` crashes on an existential, so first check that `Value` is a struct or tuple. The runtime reports the kind
+            // only of a field, so `Value` is wrapped in a tuple; its other field, `Int`, is a struct and always passes.
             let isAggregate = unsafe _forEachField(of: (Value, Int).self) { _, _, _, kind in
                 kind == .struct || kind == .tuple
             }
             guard isAggregate else { return [] }
-            // The name of the field is not used.
+            // Safe because the closure ignores the only unsafe argument, the pointer to the field's name.
             _ = unsafe _forEachField(of: type) { _, _, field, _ in
                 types.append(field)
                 return true
