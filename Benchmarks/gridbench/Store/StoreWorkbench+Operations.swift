@@ -131,7 +131,7 @@ extension StoreWorkbench {
         var target = buffer.mutableSpan
         let value = value
         let firstStamp = firstStamp()
-        defer { finishForwardedRequest() }
+        defer { finishRound() }
         for position in order.indices {
             key.set(to: Self.key(order, position, thread))
             if position % period == 0 {
@@ -150,7 +150,7 @@ extension StoreWorkbench {
         var key = BenchmarkKey(0)
         var buffer = [UInt8](repeating: 0, count: value.count)
         let firstStamp = firstStamp()
-        defer { finishForwardedRequest() }
+        defer { finishRound() }
         for position in order.indices {
             key.set(to: Int(order[position]))
             var target = buffer.mutableSpan

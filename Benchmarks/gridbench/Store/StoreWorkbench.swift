@@ -56,8 +56,8 @@ final class StoreWorkbench: Sendable {
     /// Threads that begin together use the same ones, so that neither is always too late.
     func firstStamp() -> UInt64 { latestStamp.load(ordering: .relaxed) }
 
-    /// Makes the writes of the next order newer than all before.
-    func finishForwardedRequest() { latestStamp.add(UInt64(uniform.count), ordering: .relaxed) }
+    /// Makes the writes of the next round newer than all before.
+    func finishRound() { latestStamp.add(UInt64(uniform.count), ordering: .relaxed) }
 
     /// The number of a key that is not there yet.
     func nextNewKey() -> Int { keyCount + addedCount.add(1, ordering: .relaxed).oldValue }

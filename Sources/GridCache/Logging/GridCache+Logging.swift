@@ -27,7 +27,7 @@ extension GridCache {
     }
 
     package convenience init(options: Options, sink: EventHandler) throws(GridCacheError) {
-        let reportedEvents = NodeEventLog(sink)
-        try self.init(options: options, observer: { reportedEvents.write($0) })
+        let eventLog = NodeEventLog(sink)
+        try self.init(options: options, observer: { eventLog.write($0) })
     }
 }

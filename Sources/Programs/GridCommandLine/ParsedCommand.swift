@@ -21,13 +21,13 @@ package struct ParsedCommand: Equatable, Sendable {
     }
 
     /// Whether the option was given.
-    package func contains(_ name: String) -> Bool { !reportedEvents(of: name).isEmpty }
+    package func contains(_ name: String) -> Bool { !occurrences(of: name).isEmpty }
 
     /// The value of an option; the last one, where the program allows repeats.
     package subscript(name: String) -> String? { values(of: name).last }
 
     /// Every value of an option, in the order of the command line.
-    package func values(of name: String) -> [String] { reportedEvents(of: name).compactMap(\.value) }
+    package func values(of name: String) -> [String] { occurrences(of: name).compactMap(\.value) }
 
     /// The value of an option that must be given.
     package func required(_ name: String) throws(CommandProblem) -> String {
@@ -49,7 +49,7 @@ package struct ParsedCommand: Equatable, Sendable {
         }.last
     }
 
-    private func reportedEvents(of name: String) -> [Option] {
+    private func occurrences(of name: String) -> [Option] {
         precondition(description.option(named: name) != nil, "'\(description.name)' has no option \(name)")
         return options.filter { $0.name == name }
     }

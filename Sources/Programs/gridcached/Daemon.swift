@@ -72,7 +72,7 @@ struct Daemon {
                 group.addTask { await daemon.watchRoundTrips() }
                 group.addTask { await daemon.reserveDescriptorsForPeers() }
                 defer { group.cancelAll() }
-                return await daemon.followForwardedRequests()
+                return await daemon.followOrders()
             }
         } catch let problems as ConfigurationProblems {
             StandardStream.error.write("\(problems)\n")
@@ -101,7 +101,7 @@ struct Daemon {
         let (orders, ordered) = AsyncStream.makeStream(of: Order.self)
         self.orders = orders
         self.ordered = ordered
-        let reportedEvents = NodeEventLog(log)
+        let eventLog = NodeEventLog(log)
         let threadCount = configuration.network.threadCount
         let allowance = ClientAllowance.claim(
             clientCount: configuration.respServerConfiguration?.maximumClientCount ?? 0,
@@ -115,7 +115,7 @@ struct Daemon {
             respConfiguration.maximumClientCount = clientCount
             server = try RESPServer(
                 respConfiguration, users: files.users, credentials: files.clientCredentials
-            ) { reportedEvents.write($0) }
+            ) { eventLog.write($0) }
         } else {
             server = nil
         }
@@ -144,7 +144,7 @@ struct Daemon {
             case .failed(let failure):
                 ordered.yield(.end(.failed(event: "node.failed", failure)))
             case .ready(memberCount: 1) where !others.isEmpty:
-                reportedEvents.write(reported)
+                eventLog.write(reported)
                 log.write(LogEvent(aloneWithSeeds: others))
             case .changed(.died(let member, _)) where member.id.name.hasSameBytes(as: name):
                 log.write(LogEvent(heldDown: member))
@@ -152,7 +152,7 @@ struct Daemon {
                 .crowded,
                 .notAccepted,
                 .traced, .troubled, .unfinished, .lacksCopies, .uncompared, .snapshot:
-                reportedEvents.write(reported)
+                eventLog.write(reported)
             }
             if case .ready(let count) = reported, count < options.minimumInitialMemberCount {
                 log.write(
@@ -275,7 +275,7 @@ struct Daemon {
     }
 
     /// Handles reload and shutdown orders until the program ends, and returns its exit status.
-    private func followForwardedRequests() async -> ExitStatus {
+    private func followOrders() async -> ExitStatus {
         for await order in orders {
             switch order {
             case .reload: reload()
