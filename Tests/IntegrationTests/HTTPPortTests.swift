@@ -97,6 +97,8 @@ extension GridcachedTests {
             }
             #expect(explanation.contains("all owners hold the same version"), "\(explanation)")
             #expect(try await gridctl("status").contains("Members   2 of 2 live"))
+            let top = try await gridctl("top", "--count", "1")
+            #expect(top.contains("Members   2 of 2 live") && !top.contains(" of 0 MiB"), "\(top)")
             #expect(try await gridctl("ring", "-o", "json") == (await ask("\(address)/v1/ring")).text)
             let lonely = try ChildProcess(
                 Built.program("gridctl"), ["status", "--address", "127.0.0.1:1"], environment: [:])

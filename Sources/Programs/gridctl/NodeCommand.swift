@@ -68,7 +68,7 @@ struct NodeCommand: Equatable {
         let text =
             switch question {
             case .status:
-                NodeReport.status(of: answer, try load(), hasColours: hasColours)
+                NodeReport.status(of: answer, try client.clusterLoad(), hasColours: hasColours)
             case .members: NodeReport.members(of: answer).text(hasColours: hasColours)
             case .ring: NodeReport.ring(of: answer)
             case .statistics: NodeReport.statistics(of: answer)
@@ -79,17 +79,9 @@ struct NodeCommand: Equatable {
         return CommandResult(text: text)
     }
 
-    /// The figures of all members, or only its own from a node of 0.2.0 or earlier.
-    private func load() throws(CommandProblem) -> DocumentNode {
-        if let load = try? client.document("/v1/load") { return load }
-        let own = try client.document("/v1/stats")
-        return DocumentNode(
-            .map([DocumentField(key: "total", keyPosition: own.position, value: own)]), at: own.position)
-    }
-
     /// Runs `gridctl doctor`, which fails if it finds any problem.
     func diagnose() throws(CommandProblem) -> CommandResult {
-        let diagnosis = Diagnosis(cluster: try client.document("/v1/cluster"), load: try load())
+        let diagnosis = Diagnosis(cluster: try client.document("/v1/cluster"), load: try client.clusterLoad())
         return CommandResult(
             text: wantsJSON ? String(diagnosis.document.jsonText.dropLast()) : diagnosis.text,
             isSuccess: diagnosis.findings.isEmpty)

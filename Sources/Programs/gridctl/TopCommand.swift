@@ -52,7 +52,8 @@ struct TopCommand {
                 let cluster = try client.document("/v1/cluster")
                 let numbers = Numbers(
                     milliseconds: cluster["now_ms"].count, statistics: try client.document("/v1/stats"))
-                draw(Self.picture(of: cluster, numbers, since: former, hasColours: hasColours))
+                let load = try client.clusterLoad()
+                draw(Self.picture(of: cluster, load, numbers, since: former, hasColours: hasColours))
                 former = numbers
             } catch {
                 // A node that has answered before may be restarting.
@@ -69,7 +70,8 @@ struct TopCommand {
     }
 
     static func picture(
-        of cluster: DocumentNode, _ numbers: Numbers, since former: Numbers?, hasColours: Bool
+        of cluster: DocumentNode, _ load: DocumentNode, _ numbers: Numbers, since former: Numbers?,
+        hasColours: Bool
     ) -> String {
         var rates = TextTable("Per second", "")
         for (title, name) in Self.rates {
@@ -77,7 +79,7 @@ struct TopCommand {
             rates.append(title, rate.map(String.init) ?? "-")
         }
         return [
-            NodeReport.status(of: cluster, numbers.statistics, hasColours: hasColours), rates.text(),
+            NodeReport.status(of: cluster, load, hasColours: hasColours), rates.text(),
             NodeReport.hotKeys(of: numbers.statistics, limit: hotKeyCount),
         ].joined(separator: "\n\n")
     }
