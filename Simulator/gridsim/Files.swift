@@ -11,9 +11,9 @@ func namesOfFiles(in folder: String) -> [String] {
     defer { unsafe closedir(directory) }
     var names: [String] = []
     while let entry = unsafe readdir(directory) {
-        let name = unsafe withUnsafeBytes(of: entry.pointee.d_name) { bytes in
-            unsafe String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-        }
+        // Read the name through a pointer, because the entry may be allocated shorter than `dirent`.
+        let start = unsafe UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
+        let name = unsafe String(cString: start.assumingMemoryBound(to: CChar.self))
         if !name.hasPrefix(".") { names.append(name) }
     }
     return names.sorted()

@@ -97,20 +97,10 @@ struct PKICommand: Equatable {
 
     /// The sorted names of the `.pem` files, without the extension.
     private static func certificateNames(in directory: String) throws(CommandProblem) -> [String] {
-        // Safe because `opendir` does not keep the pointer.
-        guard let stream = unsafe opendir(directory) else {
+        guard let names = entryNames(in: directory) else {
             throw CommandProblem(message: "cannot read the directory \(directory)")
         }
-        defer { unsafe closedir(stream) }
-        var names: [String] = []
-        // Safe because each name is null-terminated and is copied before the next `readdir` invalidates its entry.
-        while let entry = unsafe readdir(stream) {
-            let name = unsafe withUnsafeBytes(of: entry.pointee.d_name) { bytes in
-                unsafe String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            if name.hasSuffix(".pem") { names.append(String(name.dropLast(4))) }
-        }
-        return names.sorted()
+        return names.filter { $0.hasSuffix(".pem") }.map { String($0.dropLast(4)) }.sorted()
     }
 
     private func period(from now: WallTime) -> ClosedRange<WallTime> {

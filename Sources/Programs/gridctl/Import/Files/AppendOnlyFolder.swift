@@ -75,19 +75,9 @@ enum AppendOnlyFolder {
 
     /// The paths of the manifests; `nil` unless the path names a folder that can be listed.
     private static func manifests(in folder: String) -> [String]? {
-        guard let directory = unsafe opendir(folder) else { return nil }
-        defer { unsafe closedir(directory) }
-        var paths: [String] = []
-        while let entry = unsafe readdir(directory) {
-            // Read the name through a pointer, because the entry may be allocated shorter than `dirent`.
-            let start = unsafe UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
-            let name = unsafe String(cString: start.assumingMemoryBound(to: CChar.self))
-            // A server writes a new manifest under a temporary name first.
-            if isManifest(name), !name.hasPrefix("temp-") {
-                paths.append(folder + (folder.hasSuffix("/") ? "" : "/") + name)
-            }
-        }
-        return paths
+        // A server writes a new manifest under a temporary name first.
+        entryNames(in: folder)?.filter { isManifest($0) && !$0.hasPrefix("temp-") }
+            .map { folder + (folder.hasSuffix("/") ? "" : "/") + $0 }
     }
 
     private static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
