@@ -95,7 +95,7 @@ struct CommandManual {
         client: Commands for this node's client connections.
         client|caching (YES | NO): Overrides tracking for the next read.
         client|getname: Returns the connection's name.
-        client|getredir: Returns 0 while tracking is on, otherwise -1.
+        client|getredir: Returns the ID of the redirect target, 0 without one, and -1 while tracking is off.
         client|id: Returns the connection's ID.
         client|info: Describes this connection.
         client|kill (ID id | TYPE type | USER user | ADDR address | LADDR address | MAXAGE seconds | SKIPME (YES | NO)) …: Closes connections.
@@ -148,7 +148,7 @@ struct CommandManual {
         memory: Memory diagnostics commands.
         memory|usage key [SAMPLES count]: Estimates an entry's memory usage in bytes.
         monitor: Streams the commands that this node receives.
-        role: Returns master on every node.
+        role: Returns master, or slave on the replica port.
         slowlog: Slow log commands.
         slowlog|get [count]: Returns the latest slow log entries.
         slowlog|len: Returns the number of slow log entries.
@@ -287,7 +287,7 @@ struct CommandManual {
         # pubsub
         psubscribe pattern …: Subscribes to channels that match patterns.
         publish channel message: Sends a message to subscribers on all nodes, at most once.
-        pubsub: Commands that inspect this node's subscriptions.
+        pubsub: Commands that inspect subscriptions.
         pubsub|channels [pattern]: Lists the channels with subscribers.
         pubsub|numpat: Returns the number of subscribed patterns.
         pubsub|numsub [channel …]: Returns the number of subscribers per channel.
