@@ -37,18 +37,20 @@ private import GridCollections
     }
 
     /// Skips ``ElementRecord``s whose counts take one byte each, as long as `isSkipped` holds; returns where it stopped.
+    ///
+    /// It never skips the last record, so that one comparison checks both a record and the counts of the next.
     @inline(__always)
     func skipShortRecords(
         from first: Int, while isSkipped: (_ member: ByteView, _ rest: ByteView, _ isRemoved: Bool) -> Bool
     ) -> Int {
-        guard let start = unsafe start, first >= 0 else { return first }
+        guard let start = unsafe start, first >= 0, first < count &- 1 else { return first }
         var offset = first
         // Safe because the counts, and then the whole record, are checked against the view before they are read.
-        while offset < count &- 1 {
+        while true {
             let counts = unsafe Int(start.loadUnaligned(fromByteOffset: offset, as: UInt16.self).littleEndian)
             let (memberCount, restCount) = (counts & 0x7F, counts &>> 9)
             let end = offset &+ 2 &+ memberCount &+ restCount
-            guard counts & 0x8080 == 0, end <= count,
+            guard counts & 0x8080 == 0, end < count &- 1,
                 unsafe isSkipped(
                     ByteView(start + (offset &+ 2), count: memberCount),
                     ByteView(start + (end &- restCount), count: restCount), counts & 0x100 != 0)
