@@ -29,8 +29,9 @@ extension Inspector {
                 || life.replica.store.evictedStamp(in: slot) >= version.packed
                 || statistics.evictedTombstoneCount > 0 && statistics.digestByteCount == 0
         else { return false }
+        // A tombstone that stands for an evicted version is the result of an eviction, so it is no evidence against one.
         guard let sighting = sightings[key, life.member], sighting.life == life.number,
-            sighting.version.timestamp >= version
+            sighting.version.timestamp >= version, !sighting.version.standsForLoss
         else { return version <= evicted }
         return sighting.clock <= evicted
     }
