@@ -325,3 +325,6 @@ runs:
   - scenario: Simulator/regressions/random-859257.json
     seed: 859257
     cause: the simulator did not sweep a store that held only flushed entries
+  - scenario: Simulator/regressions/random-861880.json
+    seed: 861880
+    cause: the checker forgot an eviction once it saw the tombstone that stood for the evicted version
