@@ -67,9 +67,12 @@ struct QUICSessionTests {
         world.lossPerMille = 20
         try #require(world.run { $0.client.state == .established })
 
-        world.client.write([UInt8](repeating: 7, count: 4_000_000).span)
+        // A probe waits until no lost data is outstanding, which is certain only at the start of a message.
+        for count in 1...16 {
+            world.client.write([UInt8](repeating: 7, count: 250_000).span)
+            #expect(world.run { $0.received.count == count * 250_000 && $0.client.waitingByteCount == 0 })
+        }
 
-        #expect(world.run { $0.received.count == 4_000_000 })
         #expect(world.longestPacketByteCount >= expected)
         #expect(world.datagrams.isEmpty)
     }
@@ -231,6 +234,9 @@ struct QUICSessionTests {
         try #require(world.run { $0.client.state == .established })
         world.client.write([1, 2, 3].span)
         try #require(world.run { $0.received.count == 3 })
+        // The first data may share a datagram with the end of the handshake.
+        world.client.write([UInt8](repeating: 7, count: 40).span)
+        try #require(world.run { $0.received.count == 43 })
         let packet = try #require(world.overheard.last { $0.count > 40 && $0[0] & 0x80 == 0 })
 
         for address in ["192.0.2.2:1", "192.0.2.1:2", "192.0.2.1:1"] {
