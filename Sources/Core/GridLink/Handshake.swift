@@ -95,6 +95,8 @@ package struct Hello: Hashable, Sendable {
 }
 
 /// Why a connection between two nodes was turned down; neither side's state has changed.
+///
+/// A node tests the reasons in the order 1, 4, 6, 2, 3, 5; an unreadable version is reason 4.
 package enum LinkRefusal: UInt8, Error, Hashable, Sendable, CaseIterable {
     /// The two nodes speak different major versions of the protocol.
     case unsupportedVersion = 1

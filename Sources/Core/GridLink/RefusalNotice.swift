@@ -5,6 +5,10 @@ import GridWire
 ///
 /// The peer is unverified, so the notice is short and reveals no more than a welcome would. A peer that sent no readable
 /// hello gets no details.
+///
+/// On the wire it is the reason in 8 bits. Unless that is a malformed hello, the major and minor version of
+/// the refusing node follow in 16 bits each, and then the cluster name or the settings if they are the
+/// reason.
 package struct RefusalNotice: Hashable, Sendable {
     package let refusal: LinkRefusal
     /// The protocol version of the refusing node, if it sent one.

@@ -8,6 +8,28 @@ package import GridWire
 //      ┌──────┬────────┬─────────┬───────────────────────┬─ ─ ─ ─
 //      │ kind │ sender │ content │ claims: claim claim … │ later
 //      └──────┴────────┴─────────┴───────────────────────┴─ ─ ─ ─
+//
+// The sender is a claim, and each claim in the third area is preceded by its byte count too. A claim has:
+//
+//      node, address
+//      state                 8 bits: a `MemberState`
+//      incarnation           variable integer
+//      zone, weight          text, 16 bits
+//      time since departure  variable integer, in seconds
+//      accusers              8 bits
+//      trial                 8 bits: the relapse count; the highest bit is set while the member is on trial
+//      capabilities          variable integer; absent when none are known, and dropped by members of wire 1.0
+//
+// The content depends on the kind. A sequence number has 32 bits, and the fingerprint of a view 128.
+//
+//      1     sequence number
+//      2     sequence number, fingerprint, and the number of live members in 32 bits
+//      3     sequence number, node, address, and milliseconds as a variable integer
+//      4, 7  nothing
+//      5     fingerprint, a count, and 64 bits for each part of the view
+//      6     the number of parts in 16 bits, a count, and 64-bit words with a bit for each part that differs
+//      8     the sequence number of the ping request
+//      9     the same, and a byte that is 1 if a connection was refused
 
 extension MembershipMessage.Content {
     /// The first byte of a message.

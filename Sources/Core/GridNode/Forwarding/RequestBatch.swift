@@ -14,6 +14,11 @@ import GridWire
 ///
 /// The keys come first, so that the receiver can fetch their entries from memory together. The sender keeps the batch until it is
 /// answered: its bytes are all that a retry needs.
+///
+/// Each key follows its length in 16 bits. The fields of a read are the part of the value that it needs: 0
+/// for all of it, or 1 and two offsets in 64 bits each. Those of an update are the update without its key,
+/// those of a script the script as bytes, and that of ``Task/nearFloor`` is a version. An ordered read also
+/// finds what the primary has evicted. A script is answered like a transaction that runs it.
 struct RequestBatch: Sendable {
     /// The numbers are part of the protocol.
     enum Task: UInt8, Sendable {

@@ -38,6 +38,7 @@ struct FenceGossip: Sendable {
 }
 
 extension WireWriter {
+    /// Writes a count, and for each database the stamp of its latest flush in 64 bits, or zero.
     mutating func write(_ fences: FlushFences) {
         writeCount(fences.stamps.count)
         for stamp in fences.stamps { write(stamp.packed) }

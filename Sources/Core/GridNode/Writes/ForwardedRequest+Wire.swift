@@ -14,6 +14,18 @@ import GridWire
 ///
 /// `kind` and `payload` encode the ``KeyOperation``. ``ForwardedRequestOptions`` explains the flags, and the fields that the
 /// flags `hasDoubt` and `hasNearFloor` add.
+///
+/// `ForwardingTag` has the numbers of the flags and kinds. The payload depends on the kind:
+///
+///     0     an update
+///     1     a transaction
+///     2, 3  a key to read; a read of kind 3 also finds what the primary has evicted. A plain read may end
+///           with the part of the value that it needs, as in a `RequestBatch`
+///     40    a `Locking` and a transaction
+///     41    a script as bytes, and a transaction whose steps name its keys and then the first key again
+///
+/// With a floor, the receiver decides from its own copy if that has at least this version. Otherwise it
+/// answers ``ForwardedAnswer/again``, or ``ForwardedAnswer/unsettled`` if it is not a synced owner.
 struct ForwardedMessage: Hashable, Sendable {
     let operation: KeyOperation
     let concern: WriteConcern

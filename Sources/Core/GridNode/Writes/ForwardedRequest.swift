@@ -106,6 +106,21 @@ struct OrderedCopy: Hashable, Sendable {
 }
 
 /// The outcome of a forwarded request.
+///
+/// On the wire it begins with a tag in one byte:
+///
+///     0  decided      an `UpdateAnswer`, a count, and the copies
+///     1  found        an entry without its key, and marks
+///     2  missing
+///     3  again
+///     4  not primary
+///     5  in doubt
+///     6  unsettled
+///     7  watched      the timestamp of the absence, and then an answer with tag 1 or 2
+///     8  part         the length of the value, an entry with the part that was asked for, and marks
+///
+/// A copy is the number of its step; then 1 and an entry, 0 and an entry without the value because the step
+/// brought it, or 2 and a delta.
 enum ForwardedAnswer: Hashable, Sendable {
     case decided(CacheAnswer, copies: [OrderedCopy] = [])
     /// The primary's entry for a key that is read; an old entry comes with the marks of the primary's partition history.

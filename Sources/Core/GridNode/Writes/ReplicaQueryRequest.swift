@@ -8,6 +8,9 @@ import GridVersioning
 import GridWire
 
 /// What a member asks another about one key before it executes a request; see ``ReplicaQuery``.
+///
+/// On the wire it is the key as bytes and a byte of `ReplicaQueryFlags`. The version ``known`` and the
+/// ``lockHolder`` in 64 bits follow in this order, each if its flag is set.
 struct ReplicaQueryRequest: Hashable, Sendable {
     let key: [UInt8]
     /// Whether the entry is wanted, if it is newer than `known`.
@@ -29,6 +32,15 @@ struct ReplicaQueryRequest: Hashable, Sendable {
 }
 
 /// The answer to a ``ReplicaQueryRequest``.
+///
+/// On the wire it is a byte of `ReplicaQueryFlags`, and then these fields:
+///
+///     with `namesOther`    the node that is the primary
+///     with `hasWatermark`  the watermark, and the `Leftovers` in one byte
+///     with `hasEntry`      the entry without its key, and marks
+///
+/// Without `hasEntry`, it may end with the ``withheld`` version and marks if `holdsKey` is set, or with the
+/// ``veto`` in 64 bits if that is not set. An entry is large if it has more than 64 KiB.
 struct ReplicaQueryResponse: Hashable, Sendable {
     /// Which member the respondent considers the primary of the slot.
     enum Primary: Hashable, Sendable {

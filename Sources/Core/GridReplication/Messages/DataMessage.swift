@@ -3,6 +3,9 @@ package import GridVersioning
 package import GridWire
 
 /// The kinds of frames on the data lane.
+///
+/// A payload begins with a ``DataHeader``, and the layouts here describe what follows it. Where a type of
+/// `GridNode` has the layout, the comment names it.
 package enum DataKind {
     /// A batch of entries for an owner.
     ///
@@ -16,11 +19,22 @@ package enum DataKind {
     /// otherwise 0; a missing mark counts as 1. A pause may follow: a count of milliseconds, up to 5,000, after which the sender
     /// wants further slots. With receipt 5, a list of ``RefusedDelta`` may follow the pause.
     package static let replicated: UInt8 = 33
-    /// A read of one key; <doc:WireFormat> has its layout.
+    /// A read of one key.
+    ///
+    /// It has the key as bytes, and a byte that is 1 if the reader will keep a near copy. The part of the
+    /// value that the reader needs may follow, as in a `RequestBatch`, and after that the byte 1, which
+    /// permits the answer ``readPostponed``.
     package static let read: UInt8 = 34
     /// The answer to a read: a ``ReplicaAnswer``, and the owner mark as in ``replicated``.
+    ///
+    /// The marks of the sender's partition history follow for an old entry. An answer with only a part of the
+    /// value ends with marks, perhaps none, and the length of the whole value.
     package static let readAnswer: UInt8 = 35
     /// An update that the receiver shall decide: ``EntryUpdate``.
+    ///
+    /// A write concern in one byte precedes the update. Two optional bytes follow it: the first is 1 if the
+    /// receiver must not pass the request on, and the second is 1 if the sender wants invalidations of the
+    /// keys.
     package static let update: UInt8 = 36
     /// The answer to an update: ``UpdateAnswer``.
     package static let updateAnswer: UInt8 = 37
@@ -42,10 +56,15 @@ package enum DataKind {
     /// Keys that have changed, of which the receiver keeps copies: an ``InvalidationMessage``.
     package static let keyInvalidations: UInt8 = 43
     /// Asks up to which stamp the receiver has delivered its writes to the sender.
+    ///
+    /// It has the latest stamp at which any member placed the slots, as far as the sender knows. A byte 0
+    /// behind the stamp says that the sender needs no comparison.
     package static let watermark: UInt8 = 44
     /// The answer to that: a ``Watermark``.
     package static let watermarkAnswer: UInt8 = 45
     /// A read that wants proof that no write up to a stamp is missing.
+    ///
+    /// It has the key as bytes, and that stamp.
     package static let boundedRead: UInt8 = 46
     /// The answer to such a read: ``BoundedAnswer``.
     package static let boundedAnswer: UInt8 = 47
@@ -62,6 +81,8 @@ package enum DataKind {
     package static let replicateIndirectly: UInt8 = 51
     /// Steps that the receiver shall decide together: a write concern in one byte and a ``SlotTransaction``; answered like an
     /// update.
+    ///
+    /// It ends with the same optional bytes as an ``update``.
     package static let transaction: UInt8 = 52
     /// The ``TraceContext`` of the request that comes next and has the same number; it has no answer.
     ///
@@ -69,54 +90,84 @@ package enum DataKind {
     package static let trace: UInt8 = 53
     /// The answer to a request that its receiver does not understand: the kind of that request.
     package static let unsupported: UInt8 = 55
-    /// Asks what the receiver holds of a key, and which member it considers the primary.
+    /// A `ReplicaQueryRequest`: asks what the receiver holds of a key, and whom it considers the primary.
     package static let replicaQuery: UInt8 = 56
-    /// The answer to a replica query.
+    /// The answer to a replica query: a `ReplicaQueryResponse`.
     package static let replicaQueryResponse: UInt8 = 57
-    /// A change or a read that is forwarded to the primary of its slot.
+    /// A change or a read that is forwarded to the primary of its slot: a `ForwardedMessage`.
     package static let forwardedRequest: UInt8 = 58
-    /// The answer to a forwarded request.
+    /// The answer to a forwarded request: a `ForwardedAnswer`.
     package static let forwardedAnswer: UInt8 = 59
     /// One of the two steps of a flush.
+    ///
+    /// It has a timestamp that names the flush; then 0 to hold conditional changes, or 1 and the fences. The
+    /// fences are a count, and for each database the stamp of its latest flush in 64 bits, or zero.
     package static let flush: UInt8 = 60
     /// The answer to that.
+    ///
+    /// It has a byte that is 1 if the clock was accepted, and in 64 bits the fingerprint of the placement
+    /// that names the primaries, or zero.
     package static let flushAnswer: UInt8 = 61
     /// Asks for an answer once the other owners have the changes that the receiver has made so far.
+    ///
+    /// It has the milliseconds that the sender waits, in 32 bits; they may be absent. To count replicas, it
+    /// goes on with a byte of flags, the wanted count, and the timestamp after which the writes were made.
+    /// With flag 1, writes that bypass the outboxes count too. With flag 2, the fingerprint of a placement
+    /// ends the message.
     package static let barrier: UInt8 = 62
     /// The answer to that: how many of them do.
+    ///
+    /// It is sent once the outboxes have delivered the keys that are in them, or when the time is over. It
+    /// has a byte that is 1 if the count cannot grow and otherwise 0, and then the count. Without a count, 1
+    /// means all owners and 0 none. An empty answer counts as 0.
     package static let barrierAnswer: UInt8 = 63
     /// Entries that the receiver is to evict, each slot as an ``EntryRequest``.
     package static let discard: UInt8 = 64
     /// The answer to that, without content.
     package static let discardAnswer: UInt8 = 65
-    /// Reads and updates of single keys, which the receiver answers at once or declines.
+    /// A `RequestBatch`: requests for single keys, which the receiver answers at once or declines.
     package static let requestBatch: UInt8 = 66
-    /// The answers to those, in their order.
+    /// The answers to those, in their order; each begins with a `RequestBatch.Reply`.
     package static let requestBatchReply: UInt8 = 67
     /// A batch like ``replicate``, with a count of keys, each as bytes with its ``ValueDelta``, before the count of its entries;
     /// answered by ``replicated``.
     package static let replicateWithDeltas: UInt8 = 68
     /// Tags that are invalidated, and the stamp of their fence.
+    ///
+    /// It has the stamp, a count, and the tags in 64 bits each.
     package static let invalidation: UInt8 = 70
-    /// The answer to that.
+    /// The answer to that: as ``flushAnswer``, and then the latest basis seen for these tags.
     package static let invalidationAnswer: UInt8 = 71
     /// Fences of tags, perhaps none, and the digest of all that the sender has.
+    ///
+    /// It has the sum of the sender's digests in 64 bits, a count, and for each fence its tag and its stamp
+    /// in 64 bits each and a byte that is 1 for a floor.
     package static let fences: UInt8 = 72
     /// The digests of the receiver's fences, unless they are the same now.
+    ///
+    /// It has a count, and a digest of 64 bits for each segment; the count is 0 if the sums are equal.
     package static let fencesAnswer: UInt8 = 73
-    /// A ``ChangeQuestion``.
+    /// A timestamp and a ``ChangeQuestion``.
     package static let changes: UInt8 = 74
     /// The answer to that: a ``ChangePage``.
     package static let changesAnswer: UInt8 = 75
     /// The sender has changes for the receiver's next question; it has no content, and nobody answers.
     package static let nudge: UInt8 = 76
     /// Until when the sender wants to serve its near copies of the receiver's keys; the next ``keyInvalidations`` repeats it.
+    ///
+    /// It has the end of the lease on the sender's monotonic clock, and the length of the lease, each in
+    /// nanoseconds and 64 bits.
     package static let renewal: UInt8 = 78
     /// The hashes of keys whose near copies the receiver is to drop.
+    ///
+    /// The hashes have 64 bits each, and run to the end of the message. A recall without hashes asks the
+    /// receiver to acknowledge the ``keyInvalidations`` before it.
     package static let recall: UInt8 = 80
     /// The answer to that, without content.
     package static let recallAnswer: UInt8 = 81
     /// Another message, compressed for its way to another zone.
+    ///
+    /// It has no ``DataHeader`` of its own; `CompressedMessage` has the layout.
     package static let compressed: UInt8 = 82
     /// The sender is receiving slots from another member, so a second handoff of them can wait; it has no content and no answer.
     package static let postponement: UInt8 = 84
@@ -127,6 +178,8 @@ package enum DataKind {
     /// The answer to that: the fingerprint of the receiver's placement, or 0 if that has changed meanwhile.
     package static let drainAnswer: UInt8 = 93
     /// Asks which of some keys the receiver holds an entry of.
+    ///
+    /// It has a count, and that many keys as bytes.
     package static let sharedPoll: UInt8 = 94
     /// The answer to that: a byte for each key, which is 0 if it holds none.
     package static let sharedPollAnswer: UInt8 = 95

@@ -12,6 +12,10 @@ package import GridVersioning
 /// 3 or 4.
 ///
 /// A label can keep its entry in the store after the expiry. Ordinary requests find nothing then, and only loaders see it.
+///
+/// The mark is 0 for none, 1 for a lease, 2 for an absence, 3 for an item and 4 for a stale item. With marks
+/// 3 and 4, the end is 0 if there is no lease. A holder of 1 to 16 is a count of failed loads, and the end is
+/// then that of their backoff.
 package struct EntryLabel: Hashable, Sendable {
     /// The state of a load.
     package enum Mark: Hashable, Sendable {

@@ -8,6 +8,11 @@ import GridWire
 ///     ┌──────────┬───────────┬──────────┬─────┬──────┬────────┬──────┬───────────┬────────────────────┐
 ///     │ protocol │ read-only │ database │ TTL │ user │ digest │ code │ key count │ keys and arguments │
 ///     └──────────┴───────────┴──────────┴─────┴──────┴────────┴──────┴───────────┴────────────────────┘
+///
+/// The first three fields have 8 bits each, and the protocol is the client's RESP version. The TTL is the
+/// default one in milliseconds, as a variable integer, or 0 for none. The user is its ACL rules as text, and
+/// the digest is the 40 digits of the script's SHA-1. The code is written as bytes, and so are the keys and
+/// arguments, after a count of both together.
 struct ScriptCall: Hashable {
     static var digestByteCount: Int { 40 }
 

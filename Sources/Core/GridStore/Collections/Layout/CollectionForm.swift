@@ -7,6 +7,10 @@ import GridVersioning
 ///             └───┴────────┴─────────┴──────────┘              └───┴──────────┘
 ///
 /// An empty byte string stands for a collection whose elements were not requested.
+///
+/// Stamps and lengths of fixed size are little-endian. Form 3 has two more fields of 64 bits after the floor,
+/// and forms 4 and 7 are 0 and 3 with the ``expiriesBit``. A patch without changes only names a version. An
+/// owner that lacks the base of a patch refuses it with the receipt `lacksBase`.
 enum CollectionForm: UInt8, BitwiseCopyable {
     /// The form in which a whole collection is sent, and in which a small one is stored.
     case flat = 0
