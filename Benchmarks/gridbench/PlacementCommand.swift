@@ -2,6 +2,9 @@ import GridIdentity
 import GridPlacement
 
 /// Prints how evenly the slots are placed, and how many move when a member joins.
+///
+/// It uses 256 virtual nodes and three replicas. Load is the fullest member's slot count over the mean, and
+/// movement is the slots that a join moves over the minimum.
 struct PlacementCommand {
     func run() {
         print(

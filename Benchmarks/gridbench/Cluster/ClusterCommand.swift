@@ -2,6 +2,9 @@ import GridCache
 import GridCommandLine
 
 /// Measures a cluster of real members: reads and writes of what others own, and how soon a write has reached every owner.
+///
+/// Three embedded members run on loopback, and CPU time is that of all three. The near cache is off, and the
+/// reader has just written the keys, so its reads go to their primaries.
 struct ClusterCommand {
     private enum Measure: String, CaseIterable {
         case rest

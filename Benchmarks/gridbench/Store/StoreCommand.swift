@@ -1,6 +1,9 @@
 import GridCommandLine
 
 /// Measures what single operations on a filled store take, next to a read of memory and to an ordinary dictionary.
+///
+/// Keys have 16 bytes and are generated for each request. The baselines are a dependent read of memory, and
+/// 64 Swift dictionaries with a lock each.
 struct StoreCommand {
     private var keyCount = 1_000_000
     private var valueByteCount = 100
