@@ -24,8 +24,9 @@ import GridWire
 ///     40    a `Locking` and a transaction
 ///     41    a script as bytes, and a transaction whose steps name its keys and then the first key again
 ///
-/// With a floor, the receiver decides from its own copy if that has at least this version. Otherwise it
-/// answers ``ForwardedAnswer/again``, or ``ForwardedAnswer/unsettled`` if it is not a synced owner.
+/// With a floor, the receiver decides from its own copy if that has at least this version. It answers
+/// ``ForwardedAnswer/again`` if it is behind, and ``ForwardedAnswer/unsettled`` if it is not an owner, has
+/// yet to receive the slot, or may have evicted that version.
 struct ForwardedMessage: Hashable, Sendable {
     let operation: KeyOperation
     let concern: WriteConcern
