@@ -89,7 +89,7 @@ final class SimulatedHost: NodeHost {
         let version = try world.use { (world) throws(OperationFailure) in
             try world.change(update, concern: concern, life: life, of: member)
         }
-        if version != nil { deliverNews() }
+        if version != nil { deliverUpdates() }
         return version
     }
 
@@ -98,7 +98,7 @@ final class SimulatedHost: NodeHost {
         switch request {
         // Claiming a loader's lease does not wake the waiting tasks, so there is nothing to deliver.
         case .update(let update, _) where update.labelling == .leasing && update.reportsPrevious: break
-        case .update, .transaction: deliverNews()
+        case .update, .transaction: deliverUpdates()
         case .read, .boundedRead, .orderedRead: break
         }
         completion(answer)
@@ -110,7 +110,7 @@ final class SimulatedHost: NodeHost {
     ) {
         let result = world.use { $0.clusterQuery(clusterQuery, life: life, of: member) }
         switch clusterQuery {
-        case .invalidate, .flush: deliverNews()
+        case .invalidate, .flush: deliverUpdates()
         default: break
         }
         completion(result)
@@ -121,7 +121,7 @@ final class SimulatedHost: NodeHost {
             world.publish(message, life: life, of: member)
             // The query is answered only after the message has been sent.
             _ = world.clusterQuery(.visibility, life: life, of: member)
-            world.advance(by: world.newsTime)
+            world.advance(by: world.propagationTime)
         }
     }
 
@@ -136,13 +136,13 @@ final class SimulatedHost: NodeHost {
     /// Delivers the messages in flight, then waits for `alarm`, which from then on depends on other tasks advancing virtual time.
     func waitForInvalidation(_ alarm: Alarm) async {
         world.countSleepers(by: 1)
-        world.use { world in _ = world.live(until: world.now + world.newsTime) { alarm.isRung } }
+        world.use { world in _ = world.live(until: world.now + world.propagationTime) { alarm.isRung } }
         await alarm.wait()
         world.countSleepers(by: -1)
     }
 
-    private func deliverNews() {
-        if world.hasSleepers { world.use { $0.advance(by: $0.newsTime) } }
+    private func deliverUpdates() {
+        if world.hasSleepers { world.use { $0.advance(by: $0.propagationTime) } }
     }
 
     func leave(timeout: Duration, limit: Duration) async {
@@ -159,7 +159,7 @@ final class SimulatedHost: NodeHost {
 
 extension SimulatedCluster {
     /// The time that an update needs to reach every member, even over a new connection.
-    fileprivate var newsTime: Duration { .milliseconds(30) + networkConditions.meanDelay * 16 }
+    fileprivate var propagationTime: Duration { .milliseconds(30) + networkConditions.meanDelay * 16 }
 
     /// The view that one process of a member has of the cluster; empty if that process has ended.
     fileprivate func overview(ofLife life: Int, of member: Int) -> NodeOverview {

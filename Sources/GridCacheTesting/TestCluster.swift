@@ -143,16 +143,16 @@ public final class TestCluster: Sendable {
     /// A cluster has settled when all running members see exactly the running members, agree on the placement and have received the slots
     /// that they own, no change waits to be replicated, and all owners of every key hold the same value.
     ///
-    /// - Throws: ``TestClusterError/notSettled(after:disagreements:account:)`` when that takes longer than `patience`,
+    /// - Throws: ``TestClusterError/notSettled(after:disagreements:account:)`` when that takes longer than `timeout`,
     ///   for example because a partition was not healed.
-    public func settle(within patience: Duration = .seconds(60)) throws(TestClusterError) {
-        require(patience >= .zero, "a negative time to settle: \(patience)")
+    public func settle(within timeout: Duration = .seconds(60)) throws(TestClusterError) {
+        require(timeout >= .zero, "a negative time to settle: \(timeout)")
         let (disagreements, account) = world.use { world in
-            let disagreements = world.settle(within: patience)
+            let disagreements = world.settle(within: timeout)
             return (disagreements, disagreements.isEmpty ? [] : world.account)
         }
         guard disagreements.isEmpty else {
-            throw .notSettled(after: patience, disagreements: disagreements, account: account.suffix(20))
+            throw .notSettled(after: timeout, disagreements: disagreements, account: account.suffix(20))
         }
     }
 

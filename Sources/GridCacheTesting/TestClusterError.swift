@@ -14,9 +14,9 @@ extension TestClusterError: CustomStringConvertible {
     /// The disagreements with the latest events, or the violated invariant.
     public var description: String {
         switch self {
-        case .notSettled(let patience, let disagreements, let account):
+        case .notSettled(let timeout, let disagreements, let account):
             """
-            the cluster has not settled after \(patience):
+            the cluster has not settled after \(timeout):
             \(disagreements.map { "  - \($0)" }.joined(separator: "\n"))
             latest events, in virtual seconds:
             \(account.joined(separator: "\n"))

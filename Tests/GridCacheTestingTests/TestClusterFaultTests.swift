@@ -93,7 +93,7 @@ struct TestClusterFaultTests {
         #expect(new.statistics.entryCount == 1)
     }
 
-    @Test("A member that waits in vain to be ready gives up when its virtual patience ends")
+    @Test("A member that waits in vain to be ready gives up when its virtual timeout expires")
     func impatience() async throws {
         let cluster = try TestCluster(memberCount: 3, seed: 3)
         cluster[2].crash()

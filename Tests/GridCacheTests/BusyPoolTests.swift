@@ -19,7 +19,7 @@ struct BusyPoolTests {
                 let isAsExpected = Locked(false)
                 do {
                     try await members[0].withLock("l", leaseDuration: lease) { _ in
-                        let pool = BusyPool(patience: lease * 2)
+                        let pool = BusyPool(timeout: lease * 2)
                         defer { pool.release() }
                         guard pool.awaitRenewals(of: "%lock:l", at: members[0]), !Task.isCancelled else {
                             return
@@ -43,7 +43,7 @@ struct BusyPoolTests {
                 let cache = try await startSingle()
                 let options = NamespaceOptions(timeout: lease * 4, leaseDuration: lease)
                 let value = try await cache.namespace("n", of: String.self, options: options).get("k") {
-                    let pool = BusyPool(patience: lease * 2)
+                    let pool = BusyPool(timeout: lease * 2)
                     defer { pool.release() }
                     return pool.awaitRenewals(of: "n:k", at: cache) ? "renewed" : "starved"
                 }
@@ -62,12 +62,12 @@ private func requireWithSomeLease(_ succeeds: (Duration) async throws -> Bool) a
 
 /// Fills the cooperative pool with far more blocking tasks than it can have threads.
 private final class BusyPool: Sendable {
-    private let patience: Duration
+    private let timeout: Duration
     private let isReleased = Locked(false)
     private let hasRunLaterTask = Locked(false)
 
-    init(patience: Duration) {
-        self.patience = patience
+    init(timeout: Duration) {
+        self.timeout = timeout
         for _ in 0..<1_000 { Task { while !isReleased.withLock({ $0 }) { usleep(10_000) } } }
         Task { hasRunLaterTask.withLock { $0 = true } }
     }
@@ -76,7 +76,7 @@ private final class BusyPool: Sendable {
 
     /// Blocks the calling thread; returns whether the condition came true while the pool ran nothing new.
     func block(until condition: () -> Bool) -> Bool {
-        let end = ContinuousClock.now + patience
+        let end = ContinuousClock.now + timeout
         while !condition() {
             guard ContinuousClock.now < end else { return false }
             usleep(5_000)

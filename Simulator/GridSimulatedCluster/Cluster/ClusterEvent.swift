@@ -32,7 +32,7 @@ package enum ClusterEvent {
     /// A slow machine has done what it was at, and turns to the next event.
     case proceed(member: Int, Machine)
     /// A process that leaves looks whether it may end.
-    case departure(MemberLife, patienceEndsAt: Instant)
+    case departure(MemberLife, timesOutAt: Instant)
     /// The host name of a seed was looked up.
     case lookedUp(MemberLife, NodeAddress)
     /// A data plane tells the control plane of a member that places the slots otherwise.

@@ -275,9 +275,9 @@ extension SimulatedCluster {
         case 0..<5: connection.fate = .survives
         case 5..<8:
             connection.fate = .breaks
-            let patience = chance.duration(in: .seconds(1) ... .seconds(20))
-            queue.schedule(.reset(connection, .client), at: now + patience)
-            queue.schedule(.reset(connection, .server), at: now + patience)
+            let resetDelay = chance.duration(in: .seconds(1) ... .seconds(20))
+            queue.schedule(.reset(connection, .client), at: now + resetDelay)
+            queue.schedule(.reset(connection, .server), at: now + resetDelay)
         default:
             connection.fate = .isForgotten
             marks.reach(.connectionForgotten)

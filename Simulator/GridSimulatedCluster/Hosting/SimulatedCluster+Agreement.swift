@@ -15,11 +15,11 @@ extension SimulatedCluster {
     /// How many sentences say at most what does not agree.
     private static let maximumSentenceCount = 12
 
-    /// Lives on until all members agree and all owners of every key hold the same, or for `patience`.
+    /// Lives on until all members agree and all owners of every key hold the same, or for `timeout`.
     ///
     /// - Returns: what does not agree in the end; empty when everything does.
-    package func settle(within patience: Duration) -> [String] {
-        let end = now + patience
+    package func settle(within timeout: Duration) -> [String] {
+        let end = now + timeout
         while true {
             let sentences = disagreements
             guard !sentences.isEmpty, now < end else { return sentences }

@@ -10,7 +10,7 @@ struct OutsideQuery {
 
 extension SimulatedCluster {
     /// How long every survey ends within: each member answers one question after the other, or times out.
-    private static let clusterQueryPatience: Duration = .seconds(60)
+    private static let clusterQueryTimeout: Duration = .seconds(60)
 
     /// Asks the cluster about all keys through a data plane, and lives on until that is answered.
     package func clusterQuery(
@@ -22,7 +22,7 @@ extension SimulatedCluster {
         drivePlane(0, of: life) { plane, moment, effects in
             outsideQuery = OutsideQuery(id: plane.begin(clusterQuery, at: moment, into: &effects))
         }
-        live(until: now + Self.clusterQueryPatience) { outsideQuery?.result != nil || life.isOver }
+        live(until: now + Self.clusterQueryTimeout) { outsideQuery?.result != nil || life.isOver }
         waitOutPause(of: member)
         return outsideQuery?.result ?? .failure(.interrupted(writes: clusterQuery.isUpdate))
     }

@@ -153,10 +153,11 @@ extension SimulatedCluster {
         guard let life = life(number, of: member) else { return }
         note("\(members[member].name) leaves", .life, by: member)
         disturb([members[member]], until: now + timeout)
-        let patience = Node.handoffTime(within: timeout)
+        let handoffTimeout = Node.handoffTime(within: timeout)
         driveNode(of: life) { node, moment, effects in
             node.leave(
-                handingOffFor: patience, upTo: limit - (timeout - patience), at: moment, into: &effects)
+                handingOffFor: handoffTimeout, upTo: limit - (timeout - handoffTimeout), at: moment,
+                into: &effects)
         }
         var dueAt: Instant?
         while exchange(&dueAt, with: life.node.departureDueAt) != dueAt, !life.isOver, !life.node.hasLeft {

@@ -30,8 +30,8 @@ extension SimulatedCluster {
             case .pending(let id): life.planes[0].operations[id.rawValue] = outside
             }
         }
-        let patience = life.configuration.dataPlane.readTimeout + life.configuration.dataPlane.writeTimeout
-        live(until: now + patience + .seconds(1)) { self.outside?.answer != nil || life.isOver }
+        let timeout = life.configuration.dataPlane.readTimeout + life.configuration.dataPlane.writeTimeout
+        live(until: now + timeout + .seconds(1)) { self.outside?.answer != nil || life.isOver }
         waitOutPause(of: member)
         let answer = self.outside?.answer ?? .failed(.interrupted(writes: request.isUpdate))
         remember(request)

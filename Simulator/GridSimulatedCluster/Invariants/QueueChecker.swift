@@ -52,13 +52,13 @@ package struct QueueChecker {
 
     /// How long something may wait in an outbox of a member that rests: owners never cease to compare a few slots at a time
     /// of which one of them has evicted something.
-    private static let patience = Duration.seconds(5)
+    private static let drainTimeout = Duration.seconds(5)
 
     /// Looks at an outbox of a member that rests; it was empty that long ago.
     package func checkDrained(
         _ outbox: OutboxStatistics, after time: Duration, from sender: Int, to receiver: String
     ) -> String? {
-        guard !outbox.isEmpty, time > Self.patience else { return nil }
+        guard !outbox.isEmpty, time > Self.drainTimeout else { return nil }
         let name = ClusterLayout.memberName(sender)
         return "queued at \(name) for \(receiver): \(outbox.waitingKeyCount) keys,"
             + " \(outbox.waitingSlotCount) slots, \(outbox.batchesInFlight) batches in flight"

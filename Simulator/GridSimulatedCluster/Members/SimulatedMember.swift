@@ -123,7 +123,7 @@ package final class SimulatedMember {
         clockOffset += milliseconds
         guard milliseconds < 0 else { return stepAhead = (milliseconds, now) }
         var lead = -milliseconds
-        if let step = stepAhead, now.elapsed(since: step.at) < Self.patience {
+        if let step = stepAhead, now.elapsed(since: step.at) < Self.minimumJumpDuration {
             // Stamps do not follow such a step by more than a second.
             lead -= max(0, min(lead, step.milliseconds) - 1_000)
         }
@@ -138,7 +138,7 @@ package final class SimulatedMember {
     }
 
     /// For how long a clock must be ahead at least until a member believes it.
-    private static let patience: Duration = .seconds(60)
+    private static let minimumJumpDuration: Duration = .seconds(60)
 
     /// Drops what waits for the process, because it ended.
     func forgetDeferred() {

@@ -9,7 +9,7 @@ package struct RepairChecker {
     /// How many rounds the owners have.
     private static let roundCount = 3
 
-    private let patience: Duration
+    private let repairTimeout: Duration
     private let comparesCopies: Bool
     /// Since when the members agree and have been given what they own; `nil` while they do not.
     package private(set) var agreedSince: Instant?
@@ -21,12 +21,12 @@ package struct RepairChecker {
     /// `interval`: how often owners compare their copies, unless the scenario does without it.
     package init(interval: Duration, comparesCopies: Bool) {
         self.comparesCopies = comparesCopies
-        patience = interval * Self.roundCount + .seconds(2)
+        repairTimeout = interval * Self.roundCount + .seconds(2)
     }
 
     /// Whether the owners have had all their rounds.
     package func isDue(at now: Instant) -> Bool {
-        agreedSince.map { $0 + patience <= now } ?? false
+        agreedSince.map { $0 + repairTimeout <= now } ?? false
     }
 
     /// Whether any two owners must hold the same now, but for what they evicted themselves.

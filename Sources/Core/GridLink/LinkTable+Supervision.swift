@@ -7,7 +7,7 @@ extension LinkTable {
     /// How long the check of a silent connection may be delayed when no other event wakes the driver.
     ///
     /// A thread that sends messages wakes up often anyway, so it is rarely woken for this check alone.
-    private static let patience: Duration = .seconds(1)
+    private static let timerSlack: Duration = .seconds(1)
 
     /// Closes and returns the connections whose handshake has timed out or whose peer has been silent for too long.
     ///
@@ -94,7 +94,7 @@ extension LinkTable {
         }
         guard let (deadline, isEstablished) = waiting ?? nil else { return false }
         supervisableAt = min(supervisableAt ?? deadline, deadline)
-        let latest = isEstablished ? deadline + Self.patience : deadline
+        let latest = isEstablished ? deadline + Self.timerSlack : deadline
         nextDeadline = min(nextDeadline ?? latest, latest)
         return true
     }

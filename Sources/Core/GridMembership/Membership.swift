@@ -72,7 +72,7 @@ package struct Membership: ~Copyable {
         relays = RelayedProbes()
         suspicions.removeAll()
         context.spread(MemberTable.localPlace)
-        context.tellNews(to: prober.listeners(&context))
+        context.spreadRumors(to: prober.listeners(&context))
         context.finish(into: &effects)
     }
 
@@ -209,7 +209,7 @@ extension Membership {
 
     /// Whether this node is leaving and has finished gossiping that, or has no live member left to notify.
     package var hasLeft: Bool {
-        isLeaving && (context.table.liveCount == 0 || !context.gossip.hasNews(about: MemberTable.localPlace))
+        isLeaving && (context.table.liveCount == 0 || !context.gossip.hasRumor(about: MemberTable.localPlace))
     }
 
     /// A fingerprint of the live members with their incarnations: equal at nodes that agree.
@@ -295,7 +295,7 @@ extension Membership {
         }
         prober.takeTurn(isHeldDown: standing.isHeldDown, &context)
         seeds.reconnectIfDue(&context)
-        if now >= context.gossip.deadline { context.tellNews(to: prober.listeners(&context)) }
+        if now >= context.gossip.deadline { context.spreadRumors(to: prober.listeners(&context)) }
         context.finish(into: &effects)
     }
 
@@ -477,7 +477,7 @@ extension Membership {
                 relays.receivedAnswer(from: sender.id, to: sequence, &context)
             }
             pushPull.compare(with: view, liveMemberCount, of: address, &context)
-        case .pingRequest(let sequence, let target, let targetAddress, let patience):
+        case .pingRequest(let sequence, let target, let targetAddress, let nackTimeout):
             guard !context.isLeaving else { return }
             if let place = context.table.livePlace(at: targetAddress),
                 context.table[place].member.id == target,
@@ -488,7 +488,8 @@ extension Membership {
                     .negativeAcknowledgement(sequence: sequence, wasRefused: true), to: address)
             }
             relays.begin(
-                target, at: targetAddress, for: address, sequence: sequence, patience: patience, &context)
+                target, at: targetAddress, for: address, sequence: sequence, nackTimeout: nackTimeout,
+                &context)
         case .relayedAcknowledgement(let sequence):
             prober.receivedRelayedAnswer(to: sequence, &context)
         case .negativeAcknowledgement(let sequence, let wasRefused):
@@ -534,7 +535,7 @@ extension Membership {
         case .ignored:
             guard let known else { return }
             context.table.learnCapabilities(of: claim.member, at: known)
-            if source == .news { context.gossip.heardAgain(claim.member, at: known, in: context.table) }
+            if source == .rumor { context.gossip.heardAgain(claim.member, at: known, in: context.table) }
         case .refused:
             context.statistics.refusedMemberCount += 1
         case .inserted(let place, let forgotten):

@@ -62,7 +62,7 @@ struct MembershipContext: ~Copyable {
     // MARK: Sending
 
     /// Runs a gossip round: sends a message to each of these members while updates remain.
-    mutating func tellNews(to places: [Int]) {
+    mutating func spreadRumors(to places: [Int]) {
         for place in places where gossip.rumorCount > 0 { send(.gossip, toMemberAt: place) }
         gossip.endRound(hadListeners: !places.isEmpty, at: now)
     }

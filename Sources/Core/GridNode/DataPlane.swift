@@ -234,7 +234,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 let delay =
                     replica.completeness.haveLeft(
                         former.nodes(former.others.filter { former.addresses[Int($0)] == address }))
-                    ? configuration.patience : configuration.probeDelay
+                    ? configuration.failoverTimeout : configuration.probeDelay
                 rpc.set(.disconnect(address), at: now.instant + delay)
             } else {
                 disconnect(address, at: now)

@@ -51,7 +51,7 @@ package struct DataPlaneConfiguration: Hashable, Sendable {
     /// How long a probed peer may send nothing before it counts as silent, and another owner stands in.
     private(set) var silenceLimit = Duration.zero
     /// The total time from a request until its peer can count as silent.
-    var patience: Duration { probeDelay + silenceLimit }
+    var failoverTimeout: Duration { probeDelay + silenceLimit }
 
     /// The longest round trip that leaves a request the time to replace a silent primary.
     package var longestRoundTrip: Duration { silenceLimit / 3 }

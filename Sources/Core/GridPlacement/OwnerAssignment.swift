@@ -14,7 +14,7 @@ struct OwnerAssignment {
     /// How many steps along the ring, per member of the cluster, the search for an owner below its bound may take.
     ///
     /// Where zones leave no such member, the nearest member above its bound is taken instead.
-    private static let patiencePerMember = 16
+    private static let stepLimitPerMember = 16
 
     private let ring: HashRing
     private let firstPositions: [Int]
@@ -34,12 +34,12 @@ struct OwnerAssignment {
         let primaryBounds = members.map { member in
             (KeySlot.count * Int(member.weight) * (100 + loadBound)).dividedRoundingUp(by: 100 * weight)
         }
-        assignment.assign(place: 0, bounds: primaryBounds, patience: ring.virtualNodes.count)
+        assignment.assign(place: 0, bounds: primaryBounds, stepLimit: ring.virtualNodes.count)
         let bounds = assignment.zones.fairSlotCounts(of: members).map { slotCount in
             (slotCount * (100 + loadBound)).dividedRoundingUp(by: 100)
         }
         for place in 1..<max(1, listCount) {
-            assignment.assign(place: place, bounds: bounds, patience: patiencePerMember * members.count)
+            assignment.assign(place: place, bounds: bounds, stepLimit: stepLimitPerMember * members.count)
         }
         return assignment.owners
     }
@@ -53,21 +53,21 @@ struct OwnerAssignment {
         owners = [UInt16](repeating: .max, count: KeySlot.count * listCount)
     }
 
-    private mutating func assign(place: Int, bounds: [Int], patience: Int) {
+    private mutating func assign(place: Int, bounds: [Int], stepLimit: Int) {
         for slot in 0..<KeySlot.count {
-            let member = owner(of: slot, in: place, bounds: bounds, patience: patience)
+            let member = owner(of: slot, in: place, bounds: bounds, stepLimit: stepLimit)
             owners[slot * listCount + place] = member
             slotCounts[Int(member)] += 1
         }
     }
 
-    /// The nearest member below its bound, or, after `patience` steps, the nearest of all that the zones allow.
-    private func owner(of slot: Int, in place: Int, bounds: [Int], patience: Int) -> UInt16 {
+    /// The nearest member below its bound, or, after `stepLimit` steps, the nearest of all that the zones allow.
+    private func owner(of slot: Int, in place: Int, bounds: [Int], stepLimit: Int) -> UInt16 {
         let list = slot * listCount
         var position = firstPositions[slot]
         var nearest: UInt16?
         for step in 0..<ring.virtualNodes.count {
-            if step >= patience, let nearest { return nearest }
+            if step >= stepLimit, let nearest { return nearest }
             let member = ring.virtualNodes[position].memberIndex
             position = position + 1 == ring.virtualNodes.count ? 0 : position + 1
             guard zones.allows(member, in: place, of: owners, from: list) else { continue }

@@ -67,7 +67,7 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     /// An invalidation leaves a reservation in the near cache, so a stale reply that it has overtaken is cached.
     case keptReservation = "kept-reservation"
     /// Near copies are still served after invalidations were lost.
-    case ignoredNewsGap = "ignored-news-gap"
+    case ignoredInvalidationGap = "ignored-news-gap"
     /// Near copies are still served after their owner has fallen silent.
     case endlessCopyLease = "endless-copy-lease"
     /// An owner evicts an entry without notifying the nodes that hold near copies of it.

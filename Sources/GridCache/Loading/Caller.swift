@@ -8,7 +8,7 @@ final class Caller: Sendable {
         var shared: [[UInt8]: Outcome] = [:]
         var failureCounts: [[UInt8]: Int] = [:]
         var own: Result<[Finding], any Error>?
-        var isImpatient = false
+        var isPastSoftTimeout = false
         var focus: [UInt8]?
     }
 
@@ -50,9 +50,9 @@ final class Caller: Sendable {
     func takeOwn() -> Result<[Finding], any Error>? { state.withLock { $0.own.take() } }
 
     /// Signals that the soft timeout has passed.
-    func losePatience() { tell { $0.isImpatient = true } }
+    func noteSoftTimeout() { tell { $0.isPastSoftTimeout = true } }
 
-    func takeImpatience() -> Bool { state.withLock { exchange(&$0.isImpatient, with: false) } }
+    func takeSoftTimeout() -> Bool { state.withLock { exchange(&$0.isPastSoftTimeout, with: false) } }
 
     private func tell(_ change: (inout State) -> Void) {
         state.withLock { change(&$0) }

@@ -27,7 +27,7 @@ struct HeldLease: Sendable {
     /// Returns the lease with a new end, if it is still held; the next renewal makes up for one that fails.
     func renewed() async -> HeldLease {
         var (held, end) = (self, cache.wall + entries.options.leaseDuration)
-        _ = await held.apply(isPatient: false) { $0.isTakenOver ? nil : $0.renewal(until: end) }
+        _ = await held.apply(shouldRetry: false) { $0.isTakenOver ? nil : $0.renewal(until: end) }
         return held
     }
 
@@ -86,11 +86,11 @@ struct HeldLease: Sendable {
     }
 
     /// Retries an update while the lease's token survives; returns whether it was applied, or `nil` when the cluster has failed.
-    private mutating func apply(isPatient: Bool = true, _ change: (Lease) -> EntryUpdate?) async -> Bool? {
+    private mutating func apply(shouldRetry: Bool = true, _ change: (Lease) -> EntryUpdate?) async -> Bool? {
         func perform(_ update: EntryUpdate) async -> UpdateResult? {
             let request = CacheRequest.update(update, concern: entries.writeConcern.core)
             let answer = await RequestUrgency.$isUrgent.withValue(true) {
-                isPatient ? await entries.performPatiently(request).answer : await cache.perform(request)
+                shouldRetry ? await entries.performWithRetries(request).answer : await cache.perform(request)
             }
             return if case .updated(let result) = answer { result } else { nil }
         }

@@ -47,7 +47,7 @@ struct LoadSearch {
     /// Returns one result for each key, in their order.
     mutating func carryOut() async -> Result<[Finding], any Error> {
         let cancel = entries.options.softTimeout.map { time in
-            entries.cache.host.schedule(after: time) { [caller] in caller.losePatience() }
+            entries.cache.host.schedule(after: time) { [caller] in caller.noteSoftTimeout() }
         }
         if isSingle { flights.focus(caller, on: loader.keys[indices[0]]) }
         flights.add(caller, for: keys(at: indices))
@@ -97,7 +97,7 @@ struct LoadSearch {
 
     private mutating func wait(for pause: Pause) async {
         if case .none = pause { return }
-        guard !caller.takeImpatience() else { return await takeStaleValues(of: open) }
+        guard !caller.takeSoftTimeout() else { return await takeStaleValues(of: open) }
         guard case .invalidation(let limit) = pause else { return await caller.wait.alarm.wait() }
         await entries.cache.host.waitForInvalidation(caller.wait.alarm, atMost: limit)
     }

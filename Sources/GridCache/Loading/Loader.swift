@@ -128,7 +128,7 @@ final class Loader: Sendable {
         while true {
             switch step {
             case .send(let update):
-                let (answer, isRepeated) = await entries.performPatiently(.update(update, concern: .one))
+                let (answer, isRepeated) = await entries.performWithRetries(.update(update, concern: .one))
                 wall = cache.wall
                 step = claim.receive(answer, isRepeated: isRepeated, at: wall) { entry in
                     outcome = settle(entry, wall)

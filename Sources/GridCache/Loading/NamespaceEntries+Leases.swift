@@ -11,7 +11,7 @@ extension NamespaceEntries {
     /// Resends a conditional update that times out, within half of the namespace's timeout.
     ///
     /// Otherwise members would take a busy cluster for an unreachable one: every member would load the key, and none store it.
-    func performPatiently(_ request: CacheRequest) async -> (answer: CacheAnswer, isRepeated: Bool) {
+    func performWithRetries(_ request: CacheRequest) async -> (answer: CacheAnswer, isRepeated: Bool) {
         let end = cache.wall + options.timeout / 2 - cache.options.writeTimeout
         var (answer, count) = (await cache.perform(request), 1)
         while case .failed(.timedOut) = answer, count < Self.sendCount, cache.wall < end {

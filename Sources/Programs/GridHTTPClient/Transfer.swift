@@ -78,7 +78,7 @@ private import CCURL
         var lines: UnsafeMutablePointer<curl_slist>?
         for field in call.fields { unsafe lines = curl_slist_append(lines, field) }
         defer { unsafe curl_slist_free_all(lines) }
-        let patience = cgrid_curl_patience(
+        let timeouts = cgrid_curl_patience(
             timeout: Int(call.timeout / .milliseconds(1)), silence: Int(call.silence / .seconds(1)))
         let (body, signer) = (call.body, call.signer)
         return withoutActuallyEscaping(receive) { receive in
@@ -89,7 +89,7 @@ private import CCURL
                     let start = unsafe bytes.baseAddress ?? UnsafeRawPointer(receiver)
                     return unsafe cgrid_curl_exchange(
                         handle, call.method, call.url, lines, body == nil ? nil : start, bytes.count,
-                        patience,
+                        timeouts,
                         signer?.scope ?? "", signer?.keyID ?? "", signer?.secret ?? "",
                         { bytes, size, count, context in
                             let part = unsafe [UInt8](

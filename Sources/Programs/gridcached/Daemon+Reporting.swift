@@ -16,10 +16,12 @@ extension Daemon {
     func reportToSupervisor() async {
         guard supervisor.isThere, await waitUntilReady() else { return }
         supervisor.tell(.ready)
-        let pause = supervisor.patience.map { $0 / 3 } ?? Self.statusInterval
+        let pause = supervisor.watchdogTimeout.map { $0 / 3 } ?? Self.statusInterval
         var status = ""
         repeat {
-            if supervisor.patience != nil, await node.isAlive(within: pause) { supervisor.tell(.alive) }
+            if supervisor.watchdogTimeout != nil, await node.isAlive(within: pause) {
+                supervisor.tell(.alive)
+            }
             let count = node.overview.liveMemberCount
             let latest = count == 1 ? "serving alone" : "serving as one of \(count) members"
             if latest != status { supervisor.tell(.status(latest)) }

@@ -21,14 +21,14 @@ struct ServiceSupervisor: Sendable {
 
     private let socketPath: String?
     /// The watchdog timeout: how long the supervisor waits for ``State/alive``; `nil` without a watchdog.
-    let patience: Duration?
+    let watchdogTimeout: Duration?
 
     init(_ environment: [(String, String)], processID: Int32) {
         func value(_ name: String) -> String? { environment.first { $0.0 == name }?.1 }
         socketPath = value("NOTIFY_SOCKET")
         // Child processes inherit the variables, so `WATCHDOG_PID` says which process the watchdog applies to.
         let isMeant = value("WATCHDOG_PID").map { $0 == "\(processID)" } ?? true
-        patience = value("WATCHDOG_USEC").flatMap { Int64($0) }
+        watchdogTimeout = value("WATCHDOG_USEC").flatMap { Int64($0) }
             .flatMap { isMeant && $0 > 0 ? .microseconds($0) : nil }
     }
 

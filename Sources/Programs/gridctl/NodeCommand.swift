@@ -36,7 +36,7 @@ struct NodeCommand: Equatable {
 
     static let standardAddress = "http://127.0.0.1:7980"
     /// The timeout in seconds for a node to hand off its slots and exit, which is longer than its default limits.
-    private static let leavingPatience = 3_720
+    private static let leaveTimeoutInSeconds = 3_720
 
     let client: NodeClient
     /// Whether to print what the node answers rather than a table.
@@ -106,15 +106,15 @@ struct NodeCommand: Equatable {
     ///
     /// With `--wait`, the command fails if clients remain.
     func drain(_ arguments: CommandArguments) throws(CommandProblem) -> CommandResult {
-        let patience = try arguments.count("--wait", in: 0...86_400, standard: 0)
+        let waitInSeconds = try arguments.count("--wait", in: 0...86_400, standard: 0)
         var clientCount = try client.document("/v1/drain", by: "PUT")["clients"].count
-        for _ in 0..<patience where clientCount > 0 {
+        for _ in 0..<waitInSeconds where clientCount > 0 {
             sleep(1)
             clientCount = try client.document("/v1/drain")["clients"].count
         }
         return CommandResult(
             text: "the node is drained and reports not ready; \(clientCount) Redis clients are connected",
-            isSuccess: patience == 0 || clientCount == 0)
+            isSuccess: waitInSeconds == 0 || clientCount == 0)
     }
 
     func resume() throws(CommandProblem) -> CommandResult {
@@ -123,13 +123,14 @@ struct NodeCommand: Equatable {
     }
 
     func saveSnapshot() throws(CommandProblem) -> CommandResult {
-        var patient = client
-        patient.timeout = .seconds(86_400)
+        var slowClient = client
+        slowClient.timeout = .seconds(86_400)
         guard !wantsJSON else {
             return CommandResult(
-                text: String(decoding: try patient.ask("/v1/snapshot", by: "PUT").dropLast(), as: UTF8.self))
+                text: String(
+                    decoding: try slowClient.ask("/v1/snapshot", by: "PUT").dropLast(), as: UTF8.self))
         }
-        let saved = try patient.document("/v1/snapshot", by: "PUT")
+        let saved = try slowClient.document("/v1/snapshot", by: "PUT")
         return CommandResult(
             text:
                 "saved snapshot \(saved["id"].text): \(saved["entries"].text) entries, \(saved["bytes"].text) bytes"
@@ -139,13 +140,13 @@ struct NodeCommand: Equatable {
     /// Makes the node leave the cluster, and waits until its HTTP port stops answering.
     func leave(isRestart: Bool) throws(CommandProblem) -> CommandResult {
         try client.ask(isRestart ? "/v1/leave?restart=true" : "/v1/leave", by: "PUT")
-        for _ in 0..<Self.leavingPatience {
+        for _ in 0..<Self.leaveTimeoutInSeconds {
             guard client.isAnswered else {
                 return CommandResult(text: "the node has left the cluster and exited")
             }
             sleep(1)
         }
-        throw CommandProblem(message: "the node is still running after \(Self.leavingPatience) seconds")
+        throw CommandProblem(message: "the node is still running after \(Self.leaveTimeoutInSeconds) seconds")
     }
 
     /// Makes the cluster forget a dead member permanently.

@@ -221,8 +221,8 @@ final class ControlDriver: @unchecked Sendable {
                     timer.close()
                     continuation.resume()
                 }
-                let patience = Node.handoffTime(within: timeout)
-                let farewell = timeout - patience
+                let handoffTimeout = Node.handoffTime(within: timeout)
+                let farewell = timeout - handoffTimeout
                 timer.onFire = { [weak self, weak timer] in
                     guard let self else { return }
                     let end = driver.inspect { $0.departureDueAt }.map { $0 + farewell }
@@ -233,8 +233,8 @@ final class ControlDriver: @unchecked Sendable {
                 loop.withoutHurry {
                     driver.run {
                         $0.leave(
-                            handingOffFor: patience, upTo: limit - farewell, isRestart: isRestart, at: $1,
-                            into: &$2)
+                            handingOffFor: handoffTimeout, upTo: limit - farewell, isRestart: isRestart,
+                            at: $1, into: &$2)
                     }
                 }
             }

@@ -4,10 +4,10 @@ import GridRuntime
 
 /// Finds out whether an address accepts connections of a given transport protocol, without sending any application data.
 ///
-/// Confined to the thread of its loop. It lives until it is over, which is after ``patience`` at the latest.
+/// Confined to the thread of its loop. It lives until it is over, which is after ``timeout`` at the latest.
 enum ProtocolInquiry {
     /// The timeout of an inquiry.
-    private static let patience = Duration.seconds(1)
+    private static let timeout = Duration.seconds(1)
 
     /// Probes the address once, and calls `onAnswer` only if it accepts `wanted`.
     static func ask(
@@ -16,7 +16,7 @@ enum ProtocolInquiry {
     ) {
         switch wanted {
         case .tcp:
-            let stream = TCPStream.connect(to: address, on: loop, timeout: patience)
+            let stream = TCPStream.connect(to: address, on: loop, timeout: timeout)
             stream.onConnected = {
                 stream.close()
                 onAnswer()
@@ -55,7 +55,7 @@ enum ProtocolInquiry {
             if isAnswered { onAnswer() }
         }
         deadline.onFire = end
-        deadline.arm(at: loop.now + patience)
+        deadline.arm(at: loop.now + timeout)
         unsafe question.datagram.withUnsafeBytes { bytes in
             // Safe because `send` does not keep the pointer. If the datagram is lost, the next refused connection probes again.
             _ = unsafe socket.send(bytes, segmentByteCount: bytes.count)

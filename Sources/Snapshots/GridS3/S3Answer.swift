@@ -4,7 +4,7 @@ struct S3Answer {
     enum Remedy: Hashable {
         case none
         /// Retry after a pause: the server is busy, or the request was damaged in transit.
-        case patience
+        case backoff
         /// Retry with renewed credentials: the temporary ones have expired.
         case renewal
         /// Retry once: the access key is unknown or wrong, but it may just have been rotated.
@@ -45,8 +45,8 @@ struct S3Answer {
             "InvalidTokenId":
             .renewal
         case "InvalidAccessKeyId", "SignatureDoesNotMatch": .otherKey
-        case "SlowDown", "RequestTimeout", "BadDigest", "IncompleteBody", "OperationAborted": .patience
-        default: [408, 429, 500, 502, 503, 504].contains(status) ? .patience : .none
+        case "SlowDown", "RequestTimeout", "BadDigest", "IncompleteBody", "OperationAborted": .backoff
+        default: [408, 429, 500, 502, 503, 504].contains(status) ? .backoff : .none
         }
     }
 }

@@ -29,7 +29,7 @@ final class S3Client: Sendable {
     /// The range of the random backoff, which doubles with each failed attempt.
     private static let pauseInMicroseconds: ClosedRange<UInt32> = 15_000...30_000
     /// The timeout after which a request is no longer retried, and also the longest time that a server may be silent.
-    private static let patience = Duration.seconds(10)
+    private static let requestTimeout = Duration.seconds(10)
     private static let maximumAnswerByteCount = 1 << 30 + 16 << 20
 
     /// The name of the store in error messages.
@@ -60,7 +60,7 @@ final class S3Client: Sendable {
     ///
     /// - Throws: ``SnapshotError`` with `.unavailable` if the last attempt got no response.
     func send(_ request: Request) throws(SnapshotError) -> S3Answer {
-        let end = ContinuousClock.now + Self.patience
+        let end = ContinuousClock.now + Self.requestTimeout
         var (place, hasMoved, attemptCount) = (location.withLock { $0 }, false, 0)
         while true {
             attemptCount += 1
@@ -90,7 +90,7 @@ final class S3Client: Sendable {
             + (credentials.token.map { ["x-amz-security-token: \($0)"] } ?? [])
         var call = HTTPCall(
             request.method, place.url + request.target, fields: request.fields + signed, body: request.body)
-        (call.timeout, call.silence, call.authoritiesFile) = (.zero, Self.patience, authoritiesFile)
+        (call.timeout, call.silence, call.authoritiesFile) = (.zero, Self.requestTimeout, authoritiesFile)
         call.signer = HTTPCall.Signer(
             service: "s3", region: place.region, keyID: credentials.keyID, secret: credentials.secret)
         var received: [UInt8] = []

@@ -107,6 +107,6 @@ package struct S3Store: ObjectStore {
             } ?? (answer.status == 301 ? "; check snapshot.region and snapshot.endpoint" : "")
         return SnapshotError(
             .unavailable, "cannot \(action) in \(self): \(answer.summary)\(advice)",
-            isTransient: [.patience, .renewal].contains(answer.remedy))
+            isTransient: [.backoff, .renewal].contains(answer.remedy))
     }
 }

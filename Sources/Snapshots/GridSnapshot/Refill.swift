@@ -14,7 +14,7 @@ struct Refill {
     /// How long the membership must be stable before a refill with fewer members than saved the base.
     private static let steadyTime = Duration.seconds(20)
     /// How long a member may be silent during a refill.
-    private static let patience = Duration.seconds(30)
+    private static let timeout = Duration.seconds(30)
 
     private let shelf: SnapshotShelf
     private let board: SnapshotBoard
@@ -119,7 +119,7 @@ struct Refill {
             if round.isUnanimous({ $0.standing?.refillStep ?? .none >= step }) { return true }
             guard !round.answered.contains(where: { Self.lacks(base, $0) }) else { break }
             if round.isUnanimous({ _ in true }) { heardAt = host.now.instant }
-            guard host.now.instant.elapsed(since: heardAt) < Self.patience else { break }
+            guard host.now.instant.elapsed(since: heardAt) < Self.timeout else { break }
             await host.sleep(for: SnapshotBoard.pollInterval)
         }
         guard board.isServing else { return false }

@@ -8,7 +8,7 @@ private import GridVersioning
 /// Asks every member that owns slots to write its share of a snapshot, and then writes the manifest.
 struct SaveCoordinator: Sendable {
     /// How long a save waits for a member that does not answer.
-    private static let patience = Duration.seconds(20)
+    private static let timeout = Duration.seconds(20)
     /// How long a member that has just left may take to write its last changes.
     private static let recordTime = Duration.seconds(2)
 
@@ -188,7 +188,7 @@ struct SaveCoordinator: Sendable {
             guard written.contains(nil) else { return written.reduce(0) { $0 + ($1 ?? 0) } }
             let now = host.now.instant
             if absentee == nil { heardAt = now }
-            if let absentee, now.elapsed(since: heardAt) >= Self.patience {
+            if let absentee, now.elapsed(since: heardAt) >= Self.timeout {
                 throw SnapshotError(.refused, "\(absentee.name) does not write its share")
             }
             if let deadline, deadline <= now { throw .overdue }

@@ -10,7 +10,7 @@ struct SaveTurn: Sendable {
     /// How long a caller waits for further callers, and for the other members to see its intent.
     private static let gatheringTime = Duration.milliseconds(100)
     /// How long a save waits for a handoff, or for a member that does not answer.
-    private static let patience = Duration.seconds(20)
+    private static let timeout = Duration.seconds(20)
 
     let shelf: SnapshotShelf
     let board: SnapshotBoard
@@ -19,7 +19,7 @@ struct SaveTurn: Sendable {
 
     func save() async throws(SnapshotError) -> SnapshotEvent.Summary {
         var begun: SnapshotID?
-        var end = host.now.instant + Self.patience
+        var end = host.now.instant + Self.timeout
         board.update { $0.intents.append(.wantsSave) }
         defer { board.update { $0.withdraw(.wantsSave) } }
         while host.now.instant < end, let round = try await poll() {
@@ -33,7 +33,7 @@ struct SaveTurn: Sendable {
                     }
                 }
                 if shares.contains(where: { $0.stage == .writing }) || round.intent >= .saving {
-                    end = host.now.instant + Self.patience
+                    end = host.now.instant + Self.timeout
                 } else if let summary = try await coordinate(.saving, wanting: .wantsSave, after: round) {
                     return summary
                 }

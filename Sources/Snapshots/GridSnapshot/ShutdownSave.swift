@@ -14,7 +14,7 @@ struct ShutdownSave {
     /// How long the member lets accepted requests finish after it has begun to refuse clients.
     private static let answerTime = Duration.milliseconds(100)
     /// The longest wait for a handoff or for replication that is under way.
-    private static let patience = Duration.seconds(4)
+    private static let handoffTimeout = Duration.seconds(4)
     /// The percentage of their memory limits that the remaining members are assumed to be able to fill.
     private static let usablePercentage = 80
 
@@ -28,7 +28,7 @@ struct ShutdownSave {
 
     private var isOverdue: Bool {
         host.now.instant.elapsed(since: beganAt)
-            >= min(Self.patience, board.configuration.shutdownTimeout / 4)
+            >= min(Self.handoffTimeout, board.configuration.shutdownTimeout / 4)
     }
 
     init(since: Instant, on shelf: SnapshotShelf, _ board: SnapshotBoard) {

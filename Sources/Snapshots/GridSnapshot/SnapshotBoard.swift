@@ -78,9 +78,9 @@ final class SnapshotBoard: Sendable {
     /// How often a member checks whether something is due.
     static let tick = Duration.milliseconds(250)
     /// How long `insist` retries a failing store.
-    private static let storePatience = Duration.seconds(30)
+    private static let storeTimeout = Duration.seconds(30)
     /// The shorter retry time for a change record, which a member also writes while it shuts down.
-    private static let recordPatience = Duration.seconds(5)
+    private static let recordTimeout = Duration.seconds(5)
 
     let host: any SnapshotHost
     let configuration: SnapshotConfiguration
@@ -156,7 +156,7 @@ final class SnapshotBoard: Sendable {
     /// Writes this member's record of the keys changed since the base; `isFinal` says that the member has left.
     func publishChanges(since base: BaseSnapshot, isFinal: Bool = false) async throws(SnapshotError) {
         guard let shelf else { return }
-        try await insist(until: host.now.instant + Self.recordPatience) { [self] () throws(SnapshotError) in
+        try await insist(until: host.now.instant + Self.recordTimeout) { [self] () throws(SnapshotError) in
             let time = isFinal ? nil : nextID
             guard let (changed, hosts) = snapshotOrigin.changes(since: base) else {
                 throw SnapshotError(
@@ -172,7 +172,7 @@ final class SnapshotBoard: Sendable {
         throughOutages: Bool = false, until deadline: Instant? = nil,
         _ body: @escaping @Sendable () throws(SnapshotError) -> Output
     ) async throws(SnapshotError) -> Output {
-        let end = min(host.now.instant + Self.storePatience, deadline ?? .distantFuture)
+        let end = min(host.now.instant + Self.storeTimeout, deadline ?? .distantFuture)
         var pause = Self.tick / 2
         while true {
             do {
@@ -191,12 +191,12 @@ final class SnapshotBoard: Sendable {
 
     /// Counts a failure, and reports it unless it repeats the last one.
     func fail(_ error: SnapshotError) {
-        let isNews = update { state in
+        let isNew = update { state in
             guard !state.isStopped else { return false }
             state.statistics.failureCount += 1
             return exchange(&state.statistics.problem, with: error.description) != error.description
         }
-        if isNews { host.report(.failed(error)) }
+        if isNew { host.report(.failed(error)) }
     }
 
     /// Clears the recorded problem if it is `error`, because the failed operation has now succeeded.

@@ -24,7 +24,7 @@ package final class SnapshotService: Sendable {
     /// How soon a periodic save is repeated that has failed.
     private static let retryInterval = Duration.seconds(30)
     /// How long the member that completes the cluster refuses clients while it waits for a refill to begin.
-    private static let refillPatience = Duration.seconds(60)
+    private static let refillTimeout = Duration.seconds(60)
 
     private let board: SnapshotBoard
     private let presence: Presence
@@ -161,7 +161,7 @@ package final class SnapshotService: Sendable {
 
     /// Keeps the member that completes the cluster from being ready until all members have the rest of the snapshot.
     private func awaitRefill() async {
-        let end = host.now.instant + Self.refillPatience
+        let end = host.now.instant + Self.refillTimeout
         while board.isServing, let base = board.snapshotOrigin.base, base.needsRefill,
             let syncStatus = SlotSyncStatus(of: host.replica), syncStatus.hosts.count >= base.memberCount,
             host.now.instant < end || board.snapshotOrigin.standing(under: syncStatus).refillStep > .none

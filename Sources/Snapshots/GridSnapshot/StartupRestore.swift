@@ -14,7 +14,7 @@ struct StartupRestore {
     /// How long a member waits for further members, if there are fewer than saved the snapshot.
     private static let gatheringTime = Duration.seconds(2)
     /// How long members may disagree on the placement, or be silent, before this one serves anyway.
-    private static let patience = Duration.seconds(30)
+    private static let timeout = Duration.seconds(30)
     /// A member that started this much earlier than all restoring members counts as a survivor of an earlier cluster.
     ///
     /// So does one that started before all of them and before the snapshot's last timestamp. The window allows for members that
@@ -71,7 +71,7 @@ struct StartupRestore {
         // A cluster that is saving will be gone soon.
         if reports.contains(where: { $0.phase == .restoring || $0.phase > .closing }) { progressedAt = now }
         guard round.isUnanimous({ $0.phase < .serving }) else {
-            guard now.elapsed(since: progressedAt) >= Self.patience else { return false }
+            guard now.elapsed(since: progressedAt) >= Self.timeout else { return false }
             if !hasChosen {
                 host.report(
                     .notRestored(reason: "the members do not all answer, or disagree on who takes part"))

@@ -54,7 +54,7 @@ struct GossipTests {
         }
 
         #expect(counts == [3, 3, 3, 1])
-        #expect(gossip.hasNews(about: 3))
+        #expect(gossip.hasRumor(about: 3))
     }
 }
 
@@ -159,13 +159,14 @@ struct ProberTests {
 @Suite("Relayed probes")
 struct RelayedProbesTests {
     @Test(
-        "The requester hears of silence when its patience ends, or when the connection is lost",
+        "The requester hears of silence when its timeout expires, or when the connection is lost",
         arguments: [false, true])
     func silence(isLost: Bool) {
         var context = makeContext()
         var relays = RelayedProbes()
         relays.begin(
-            member("b", 2).id, at: address(2), for: address(3), sequence: 7, patience: .seconds(1), &context)
+            member("b", 2).id, at: address(2), for: address(3), sequence: 7, nackTimeout: .seconds(1),
+            &context)
         _ = context.takeEffects()
 
         if isLost { relays.lostConnection(to: member("b", 2).id, at: .zero) }
@@ -224,7 +225,7 @@ struct LocalStandingTests {
         var context = makeContext(knowing: member("b", 2))
         var standing = LocalStanding(.init())
 
-        standing.defend(against: MemberClaim(member("a", 1, state)), from: .news, isBehind: false, &context)
+        standing.defend(against: MemberClaim(member("a", 1, state)), from: .rumor, isBehind: false, &context)
 
         let local = context.local
         #expect(local == (state == .dead ? member("a", 1, incarnation: 1) : member("a", 1, .dead)))
@@ -253,11 +254,11 @@ struct ClaimScreenTests {
     @Test(
         "A claim is ruled on by what it says and who says it",
         arguments: [
-            (member("a", 1, .suspect), ClaimSource.news, ClaimScreen.Ruling.defend),
-            (member("b", 2, incarnation: 1 << 30), .news, .probe(1)),
+            (member("a", 1, .suspect), ClaimSource.rumor, ClaimScreen.Ruling.defend),
+            (member("b", 2, incarnation: 1 << 30), .rumor, .probe(1)),
             (member("b", 2, .dead), .list, .merge(MemberClaim(member("b", 2, .suspect)), known: 1)),
             (member("c", 1, epoch: 2), .subject, .ignore),
-            (member("c", 2, epoch: 2), .news, .probe(1)),
+            (member("c", 2, epoch: 2), .rumor, .probe(1)),
             (member("c", 2), .resident, .merge(MemberClaim(member("c", 2)), known: nil, displacing: 1)),
         ])
     func ruling(claimed: Member, source: ClaimSource, expected: ClaimScreen.Ruling) {

@@ -24,7 +24,7 @@ struct MembershipMessageTests {
             MembershipMessage(
                 sender: sender.changed(toLeft: true),
                 content: .pingRequest(
-                    sequence: 6, target: target, address: address(2), patience: .milliseconds(375)),
+                    sequence: 6, target: target, address: address(2), nackTimeout: .milliseconds(375)),
                 claims: claims),
             MembershipMessage(sender: sender, content: .relayedAcknowledgement(sequence: 7), claims: claims),
             MembershipMessage(

@@ -461,10 +461,11 @@ private func requestRelay(from node: TestNode, sequence: UInt32 = 9) -> [Members
             sender: member("b", 2),
             content: .pingRequest(
                 sequence: sequence, target: NodeID(name: "c", epoch: 1), address: address(3),
-                patience: .milliseconds(375))), at: .zero)
+                nackTimeout: .milliseconds(375))), at: .zero)
 }
 
 private func expectedRequest(_ probe: SeenPing) -> MembershipMessage.Content {
     .pingRequest(
-        sequence: probe.sequence, target: probe.target, address: probe.address, patience: .milliseconds(375))
+        sequence: probe.sequence, target: probe.target, address: probe.address,
+        nackTimeout: .milliseconds(375))
 }

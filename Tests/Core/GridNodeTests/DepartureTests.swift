@@ -58,7 +58,7 @@ struct DepartureTests {
     func lastWrites() throws {
         let outbox = try #require(makeOwnership(local: 0, count: 2).outboxes[1])
         _ = outbox.enqueue(SlotSet([KeySlot(index: 0)]), for: .handoff)
-        var departure = Departure(at: .zero, patience: .seconds(8))
+        var departure = Departure(at: .zero, timeout: .seconds(8))
         var now = Instant.zero
         func steps(until end: Duration) -> [Departure.Step] {
             var steps: [Departure.Step] = []
@@ -84,12 +84,12 @@ struct DepartureTests {
     }
 
     @Test(
-        "A handoff that gets on has time up to the limit, and one that stalls only its patience",
+        "A handoff that gets on has time up to the limit, and one that stalls only its timeout",
         arguments: [(30, 100, 37), (90, 60, 59), (30, 0, 7)])
     func progress(progressSeconds: Int, limit: Int, resignsAfter: Int) throws {
         let outbox = try #require(makeOwnership(local: 0, count: 2).outboxes[1])
         _ = outbox.enqueue(.all, for: .handoff)
-        var departure = Departure(at: .zero, patience: .seconds(8), limit: .seconds(limit))
+        var departure = Departure(at: .zero, timeout: .seconds(8), limit: .seconds(limit))
 
         let second = (0...200).first { second in
             if second <= progressSeconds {

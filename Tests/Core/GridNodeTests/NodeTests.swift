@@ -181,7 +181,7 @@ struct NodeTests {
     }
 
     @Test(
-        "A node that leaves hands over to the next owners first, serving its users, and says good-bye when its patience ends"
+        "A node that leaves hands over to the next owners first, serving its users, and says good-bye when its timeout expires"
     )
     func handingOff() {
         let cluster = NodeCluster(4)

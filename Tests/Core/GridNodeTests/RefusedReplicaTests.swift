@@ -130,7 +130,7 @@ struct RefusedReplicaTests {
         offer(.handoff)
         offer(.doubt)
         #expect(UnfinishedHandoff(outbox)?.refusedSlotCount == 1)
-        var departure = Departure(at: .zero, patience: .zero)
+        var departure = Departure(at: .zero, timeout: .zero)
         let steps = (0..<4).map { _ in departure.nextStep(sendingThrough: [outbox], at: .zero) }
         #expect(steps[3] == .announce(unfinished: [try #require(UnfinishedHandoff(outbox))]))
 

@@ -22,13 +22,13 @@ struct RelayTests {
         fatalError("no key is owned by \(owners)")
     }
 
-    private func recipients(of owners: [UInt16], from sender: Int, isNews: Bool) throws -> [NodeID] {
+    private func recipients(of owners: [UInt16], from sender: Int, isNew: Bool) throws -> [NodeID] {
         let relay = Relay(from: identity(sender).node, placedBy: 1, ownership)
         let version = Version(
             timestamp: HybridTimestamp(wall: WallTime(milliseconds: 5), counter: 0),
             origin: OriginTag(rawValue: 1))
         return relay.passOn(
-            key(ownedBy: owners).span, EntryMetadata(version: version), bytes("value").span, isNews: isNews
+            key(ownedBy: owners).span, EntryMetadata(version: version), bytes("value").span, isNew: isNew
         ).map(\.peer)
     }
 
@@ -49,28 +49,28 @@ struct RelayTests {
 
     @Test("An owner passes news on to the other owners, but not back")
     func newsAtOwner() throws {
-        #expect(try recipients(of: [0, 1], from: 3, isNews: true) == [identity(1).node])
-        #expect(try recipients(of: [0, 1], from: 1, isNews: true) == [])
+        #expect(try recipients(of: [0, 1], from: 3, isNew: true) == [identity(1).node])
+        #expect(try recipients(of: [0, 1], from: 1, isNew: true) == [])
     }
 
     @Test("An owner passes on what it knows already only if the sender is no owner")
     func knownAtOwner() throws {
-        #expect(try recipients(of: [0, 1], from: 3, isNews: false) == [identity(1).node])
-        #expect(try recipients(of: [1, 0], from: 1, isNews: false) == [])
+        #expect(try recipients(of: [0, 1], from: 3, isNew: false) == [identity(1).node])
+        #expect(try recipients(of: [1, 0], from: 1, isNew: false) == [])
     }
 
     @Test("Who was taken for an owner passes news on to those who are, and what it knows already to nobody")
     func notAnOwner() throws {
-        #expect(try recipients(of: [1, 2], from: 3, isNews: true) == [identity(1).node, identity(2).node])
-        #expect(try recipients(of: [2, 1], from: 3, isNews: false) == [])
+        #expect(try recipients(of: [1, 2], from: 3, isNew: true) == [identity(1).node, identity(2).node])
+        #expect(try recipients(of: [2, 1], from: 3, isNew: false) == [])
     }
 
     @Test("Who is no owner carries the entry, so that it finds its way when the slots are placed anew")
     func carried() throws {
-        _ = try recipients(of: [0, 1], from: 3, isNews: true)
+        _ = try recipients(of: [0, 1], from: 3, isNew: true)
         #expect(ownership.outboxes[1]?.carried.count == 0)
 
-        _ = try recipients(of: [1, 2], from: 3, isNews: true)
+        _ = try recipients(of: [1, 2], from: 3, isNew: true)
 
         #expect(ownership.outboxes[1]?.carried.map(\.form.bytes) == [bytes("value")])
         #expect(ownership.outboxes[2]?.carried.map(\.form.bytes) == [bytes("value")])
@@ -78,6 +78,6 @@ struct RelayTests {
 
     @Test("An owner that took this node for one gets its news back, because it need not hold what it carried")
     func backToOwner() throws {
-        #expect(try recipients(of: [1, 2], from: 1, isNews: true) == [identity(1).node, identity(2).node])
+        #expect(try recipients(of: [1, 2], from: 1, isNew: true) == [identity(1).node, identity(2).node])
     }
 }

@@ -6,16 +6,16 @@ import Testing
 @Suite("What systemd is told")
 struct ServiceSupervisorTests {
     @Test("Signs of life are wanted as often as the variables say, by the process that they name")
-    func patience() {
-        func patience(_ variables: (String, String)...) -> Duration? {
-            ServiceSupervisor(variables, processID: 7).patience
+    func watchdogTimeout() {
+        func watchdogTimeout(_ variables: (String, String)...) -> Duration? {
+            ServiceSupervisor(variables, processID: 7).watchdogTimeout
         }
 
-        #expect(patience(("WATCHDOG_USEC", "30000000")) == .seconds(30))
-        #expect(patience(("WATCHDOG_USEC", "30000000"), ("WATCHDOG_PID", "7")) == .seconds(30))
-        #expect(patience(("WATCHDOG_USEC", "30000000"), ("WATCHDOG_PID", "8")) == nil)
-        #expect(patience(("WATCHDOG_USEC", "0")) == nil)
-        #expect(patience() == nil)
+        #expect(watchdogTimeout(("WATCHDOG_USEC", "30000000")) == .seconds(30))
+        #expect(watchdogTimeout(("WATCHDOG_USEC", "30000000"), ("WATCHDOG_PID", "7")) == .seconds(30))
+        #expect(watchdogTimeout(("WATCHDOG_USEC", "30000000"), ("WATCHDOG_PID", "8")) == nil)
+        #expect(watchdogTimeout(("WATCHDOG_USEC", "0")) == nil)
+        #expect(watchdogTimeout() == nil)
     }
 
     @Test("States have the form that sd_notify describes")

@@ -60,9 +60,9 @@ struct HoldDown: Sendable {
     mutating func hearOfDeath(
         of incarnation: UInt64, isDeaf: Bool, isStruggling: Bool, isPartition: Bool, at now: Instant
     ) -> Bool {
-        let isNews = latestDeadIncarnation.map { $0 < incarnation } ?? true
+        let isNew = latestDeadIncarnation.map { $0 < incarnation } ?? true
         latestDeadIncarnation = max(latestDeadIncarnation ?? 0, incarnation)
-        guard isDeaf || (isNews && (isStruggling || !isPartition)) else { return true }
+        guard isDeaf || (isNew && (isStruggling || !isPartition)) else { return true }
         return begin(isUnwell: isDeaf || isStruggling, at: now)
     }
 

@@ -28,7 +28,7 @@ struct Gossip {
 
     var rumorCount: Int { rumors.count }
 
-    func hasNews(about place: Int) -> Bool { rumors.contains(place) }
+    func hasRumor(about place: Int) -> Bool { rumors.contains(place) }
 
     /// Queues an update about the member at `place`, and schedules a round after a short delay in which more updates may arrive.
     mutating func insert(_ place: Int, isSuspicion: Bool, at now: Instant) {

@@ -191,12 +191,12 @@ extension WireWriter {
             write(UInt8(wasRefused ? 1 : 0))
         case .gossip, .pushPullRemainder:
             writeCount(0)
-        case .pingRequest(let sequence, let target, let address, let patience):
+        case .pingRequest(let sequence, let target, let address, let nackTimeout):
             var area = WireWriter(reservingByteCount: 64)
             area.write(sequence)
             area.write(target)
             area.write(address)
-            area.writeVariableInteger(patience.wholeMilliseconds)
+            area.writeVariableInteger(nackTimeout.wholeMilliseconds)
             writeCountedBytes(area.span)
         case .pushPullRequest(let view, let parts):
             var area = WireWriter(reservingByteCount: 24 + parts.count * 8)
@@ -300,7 +300,7 @@ extension WireReader {
         case .pingRequest:
             .pingRequest(
                 sequence: try readUInt32(), target: try readNodeID(), address: try readNodeAddress(),
-                patience: .milliseconds(try readCount(of: "patience", maximum: 3_600_000)))
+                nackTimeout: .milliseconds(try readCount(of: "patience", maximum: 3_600_000)))
         case .relayedAcknowledgement:
             .relayedAcknowledgement(sequence: try readUInt32())
         case .negativeAcknowledgement:

@@ -8,8 +8,8 @@ package struct MembershipMessage: Hashable, Sendable {
         case ping(sequence: UInt32)
         /// The answer to a ping, with the fingerprint and the number of the sender's live members.
         case acknowledgement(sequence: UInt32, view: ViewFingerprint, liveMemberCount: Int)
-        /// Asks a helper to ping `target`, and to send a negative acknowledgement if the timeout `patience` passes without an answer.
-        case pingRequest(sequence: UInt32, target: NodeID, address: NodeAddress, patience: Duration)
+        /// Asks a helper to ping `target`, and to send a negative acknowledgement if `nackTimeout` passes without an answer.
+        case pingRequest(sequence: UInt32, target: NodeID, address: NodeAddress, nackTimeout: Duration)
         /// A helper's report that the target of a ping request has answered.
         case relayedAcknowledgement(sequence: UInt32)
         /// A helper's report that the target of a ping request has not answered.
@@ -77,7 +77,7 @@ extension MembershipMessage.Content {
         switch self {
         case .ping, .acknowledgement, .pingRequest, .relayedAcknowledgement, .negativeAcknowledgement,
             .gossip:
-            .news
+            .rumor
         case .pushPullRequest, .pushPullReply, .pushPullRemainder: .list
         }
     }

@@ -7,7 +7,7 @@ enum ClaimSource: Hashable, Sendable {
     /// The member described itself in answer to a probe sent to its address, which proves that the address is its own.
     case resident
     /// A peer gossiped the claim, so it is recent.
-    case news
+    case rumor
     /// The claim comes from a peer's member list in a push-pull exchange, and may be old.
     case list
 
@@ -15,7 +15,7 @@ enum ClaimSource: Hashable, Sendable {
     var reason: MemberChange.Reason {
         switch self {
         case .observation(let reason): reason
-        case .subject, .resident, .news, .list: .reported
+        case .subject, .resident, .rumor, .list: .reported
         }
     }
 

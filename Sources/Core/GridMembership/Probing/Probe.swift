@@ -28,7 +28,7 @@ package struct Probe: Hashable, Sendable {
     /// The number by which answers are recognised.
     package let sequence: UInt32
     /// The timeout after which a helper sends a negative acknowledgement.
-    package let patience: Duration
+    package let nackTimeout: Duration
     /// How long the second phase lasts.
     private let indirectTimeout: Duration
     private var phase = Phase.awaitingDirectAnswer
@@ -53,7 +53,7 @@ package struct Probe: Hashable, Sendable {
         self.place = place
         self.sequence = sequence
         indirectTimeout = max(directTimeout, min(directTimeout * 2, wholeTimeout - directTimeout))
-        patience = min(directTimeout, indirectTimeout * 3 / 4)
+        nackTimeout = min(directTimeout, indirectTimeout * 3 / 4)
         deadline = now + directTimeout
     }
 

@@ -163,7 +163,7 @@ struct Prober {
         probes[index].asked(helpers.count)
         let content = MembershipMessage.Content.pingRequest(
             sequence: probe.sequence, target: target.member.id, address: target.member.address,
-            patience: probe.patience)
+            nackTimeout: probe.nackTimeout)
         for helper in helpers { context.send(content, toMemberAt: helper) }
         guard context.configuration.isLifeguardEnabled, !target.isRefusing(at: context.now) else { return }
         // The first ping may simply have been lost.

@@ -23,12 +23,12 @@ struct RelayedProbes {
     /// Pings `target` for another member.
     mutating func begin(
         _ target: NodeID, at address: NodeAddress, for requester: NodeAddress, sequence: UInt32,
-        patience: Duration, _ context: inout MembershipContext
+        nackTimeout: Duration, _ context: inout MembershipContext
     ) {
         guard relays.count < Self.maximumCount else { return context.statistics.refusedRelayCount += 1 }
         let relay = Relay(
             target: target, sequence: context.takeSequence(), requesterSequence: sequence,
-            requester: requester, expiresAt: context.now + patience)
+            requester: requester, expiresAt: context.now + nackTimeout)
         relays.append(relay)
         let place = context.table.place(named: target.name)
         context.send(.ping(sequence: relay.sequence), to: address, about: place)

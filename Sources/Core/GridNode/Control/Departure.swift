@@ -38,11 +38,11 @@ struct Departure: Sendable {
     private static let resignationTime = Duration.milliseconds(20)
 
     /// When it announces its departure at the latest, unless its handoff makes progress before then.
-    private(set) var patienceEndsAt: Instant
+    private(set) var timesOutAt: Instant
     /// Whether the node returns at once under its name.
     let isRestart: Bool
-    private let patience: Duration
-    /// The latest time to which progress of the handoff can move ``patienceEndsAt``.
+    private let timeout: Duration
+    /// The latest time to which progress of the handoff can move ``timesOutAt``.
     private let latestEnd: Instant
     private var progress: UInt64 = 0
     private var looksAt: Instant
@@ -51,23 +51,23 @@ struct Departure: Sendable {
     /// What the outboxes have to deliver in this phase; what comes later does not count, or steady load would keep the node.
     private var marks: [(outbox: Outbox, mark: UInt64)]?
 
-    /// The timeout `patience` restarts whenever the handoff makes progress, but the leave ends within the `limit`.
-    init(at now: Instant, patience: Duration, limit: Duration = .zero, isRestart: Bool = false) {
-        self.patience = patience
+    /// The `timeout` restarts whenever the handoff makes progress, but the leave ends within the `limit`.
+    init(at now: Instant, timeout: Duration, limit: Duration = .zero, isRestart: Bool = false) {
+        self.timeout = timeout
         self.isRestart = isRestart
-        patienceEndsAt = now + patience
-        latestEnd = now + max(patience, limit)
+        timesOutAt = now + timeout
+        latestEnd = now + max(timeout, limit)
         looksAt = now
-        phase = .gathering(until: now + min(Self.gatheringTime, patience / 8))
+        phase = .gathering(until: now + min(Self.gatheringTime, timeout / 8))
     }
 
     /// When it resigns at the latest; the last eighth is for delivering the writes that it has acknowledged as a primary.
-    private var handoffEndsAt: Instant { end(before: min(patience, max(patience / 8, Self.answerTime))) }
+    private var handoffEndsAt: Instant { end(before: min(timeout, max(timeout / 8, Self.answerTime))) }
     /// When it refuses client requests at the latest; the last quarter is for delivering the writes that it has accepted.
-    private var servesUntil: Instant { end(before: patience / 4) }
+    private var servesUntil: Instant { end(before: timeout / 4) }
 
     private func end(before reserve: Duration) -> Instant {
-        Instant(nanoseconds: patienceEndsAt.nanoseconds - reserve.wholeNanoseconds)
+        Instant(nanoseconds: timesOutAt.nanoseconds - reserve.wholeNanoseconds)
     }
 
     /// Whether the slots are placed without this node.
@@ -89,8 +89,8 @@ struct Departure: Sendable {
     )
         -> Step?
     {
-        looksAt = min(now + Self.interval, patienceEndsAt)
-        let mayWait = !outboxes.isEmpty && now < patienceEndsAt
+        looksAt = min(now + Self.interval, timesOutAt)
+        let mayWait = !outboxes.isEmpty && now < timesOutAt
         if mayWait, !isAnnounced, noticeDueAt <= now {
             noticeDueAt = now + Self.noticeInterval
             return .giveNotice
@@ -102,7 +102,7 @@ struct Departure: Sendable {
             return .beginHandoff
         case .handingOff:
             let latest = outboxes.reduce(0) { $0 + $1.handoffProgress }
-            if exchange(&progress, with: latest) < latest { patienceEndsAt = min(now + patience, latestEnd) }
+            if exchange(&progress, with: latest) < latest { timesOutAt = min(now + timeout, latestEnd) }
             guard undelivered(of: outboxes).isEmpty || servesUntil <= now else { return nil }
             phase = .refusing(since: now)
             return .refuseRequests
@@ -111,7 +111,7 @@ struct Departure: Sendable {
             // unfinished.
             let isHandedOff = undelivered(of: outboxes).isEmpty && answeredBy <= now || handoffEndsAt <= now
             guard !mayWait || since + Self.answerTime <= now && isHandedOff else { return nil }
-            guard !mayWait || closeLocks() || now + Self.answerTime >= patienceEndsAt else { return nil }
+            guard !mayWait || closeLocks() || now + Self.answerTime >= timesOutAt else { return nil }
             phase = .resigned(since: now)
             return .resign
         case .resigned(let since):

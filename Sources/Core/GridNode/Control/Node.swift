@@ -187,23 +187,23 @@ package struct Node: ~Copyable, LinkOwner {
     /// Leaves gracefully: hands this node's slots off to their next owners, and then tells the other members.
     ///
     /// It places the slots as if this node had no weight, and waits until the owners have confirmed everything in the outboxes.
-    /// It waits for `patience` at most, or up to the `limit` while the handoff makes progress. Meanwhile it stays the primary of
+    /// It waits for `timeout` at most, or up to the `limit` while the handoff makes progress. Meanwhile it stays the primary of
     /// its slots, and passes on what peers send. It refuses client requests shortly before it announces its departure.
     ///
     /// A restart hands off only the slots that have no other owner, so the caller makes sure that the other owners are synced.
     package mutating func leave(
-        handingOffFor patience: Duration, upTo limit: Duration = .zero, isRestart: Bool = false,
+        handingOffFor timeout: Duration, upTo limit: Duration = .zero, isRestart: Bool = false,
         at now: Moment, into effects: inout NodeEffects
     ) {
         guard departure == nil else { return }
         replica.slots.advance(by: .beginLeaving)
-        departure = Departure(at: now.instant, patience: patience, limit: limit, isRestart: isRestart)
+        departure = Departure(at: now.instant, timeout: timeout, limit: limit, isRestart: isRestart)
         if isRestart { placer.noteRestart(of: id) }
         continueDeparture(at: now, into: &effects)
     }
 
     /// When a node that leaves will announce that at the latest, as far as is known.
-    package var departureDueAt: Instant? { departure?.patienceEndsAt }
+    package var departureDueAt: Instant? { departure?.timesOutAt }
 
     /// How much of the time for leaving a node has for its handoff; the rest is for telling the others.
     package static func handoffTime(within timeout: Duration) -> Duration {

@@ -189,7 +189,8 @@ struct RequestBatcher: ~Copyable {
         else { return false }
         // As for a single request, a sole owner gets the whole timeout, because no other member could stand in.
         let allowance =
-            pending.ownership.table.ownerCount > 1 ? configuration.patience : configuration.writeTimeout - age
+            pending.ownership.table.ownerCount > 1
+            ? configuration.failoverTimeout : configuration.writeTimeout - age
         let stamp = replica.clock.stamp(at: now.wall)
         let deadline = HybridTimestamp(wall: stamp.wall + allowance - .milliseconds(1), counter: 0)
         let request = rpc.ask(address, kind: DataKind.requestBatch, purpose: .requestBatch(key), at: now) {
@@ -353,7 +354,7 @@ struct RequestBatcher: ~Copyable {
     )
         -> Bool
     {
-        let end = pending.beganAt + configuration.patience
+        let end = pending.beganAt + configuration.failoverTimeout
         if end <= now.instant || rpc.isStalled(pending.address, at: now) || !replica.acceptsRequests {
             return true
         }

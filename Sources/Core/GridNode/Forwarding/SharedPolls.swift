@@ -136,7 +136,7 @@ struct SharedPolls: ~Copyable {
         let key = polls.insert(
             Poll(
                 batch: batch, origin: origin, ownership: ownership, stamp: replica.clock.stamp(at: now.wall),
-                endsAt: now.instant + configuration.patience / 2))
+                endsAt: now.instant + configuration.failoverTimeout / 2))
         var questions = questions(about: batch, in: ownership)
         for position in questions.indices {
             questions[position].request = ask(

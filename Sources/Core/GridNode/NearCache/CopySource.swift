@@ -53,7 +53,7 @@ final class CopySource: Sendable {
         return state.withLock { state in
             guard !state.isClosed else { return false }
             let former = exchange(&state.position, with: position)
-            if former.map(position.follows) != true, !PlantedDefect.ignoredNewsGap.isPlanted {
+            if former.map(position.follows) != true, !PlantedDefect.ignoredInvalidationGap.isPlanted {
                 generationNumber.wrappingAdd(1, ordering: .releasing)
             }
             if let end = state.requests.first(where: { $0.instant == message.leaseEnd }) {

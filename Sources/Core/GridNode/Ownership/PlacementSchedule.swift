@@ -32,7 +32,7 @@ package struct PlacementSchedule: Hashable, Sendable {
         to state: MemberState, in membership: borrowing Membership, at now: Instant
     ) {
         let configuration = membership.configuration
-        let patience =
+        let maximumDelay =
             switch state {
             case .alive, .suspect: configuration.suspicionTimeout
             case .dead, .deaf:
@@ -40,7 +40,7 @@ package struct PlacementSchedule: Hashable, Sendable {
                     liveMemberCount: max(1, membership.liveMemberCount), accusers: AccuserSet())
             case .left: Self.gatheringTimeOfLeavers
             }
-        waitEndsAt = min(waitEndsAt, now + patience)
+        waitEndsAt = min(waitEndsAt, now + maximumDelay)
         dueAt = min(dueAt ?? now + Self.gatheringTime, waitEndsAt)
     }
 

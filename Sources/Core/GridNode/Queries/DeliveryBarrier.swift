@@ -71,7 +71,7 @@ struct DeliveryBarrier: ~Copyable {
     private static let longestWait = Duration.seconds(10)
 
     private let replica: Replica
-    private let patience: Duration
+    private let silenceLimit: Duration
     private var waits = GenerationalTable<Wait>()
     private var timetable = Timetable<Key>()
     /// How many of the removals are known to have arrived.
@@ -79,7 +79,7 @@ struct DeliveryBarrier: ~Copyable {
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
         self.replica = replica
-        patience = configuration.silenceLimit
+        silenceLimit = configuration.silenceLimit
     }
 
     var nextDeadline: Instant { timetable.next }
@@ -93,7 +93,7 @@ struct DeliveryBarrier: ~Copyable {
     {
         let ownership = replica.ownership
         let others = ownership.others.filter { rpc.member($0, of: ownership, supports: .ordering) }
-        let (removalCount, end) = (replica.recentWrites.removalCount, now.instant + patience)
+        let (removalCount, end) = (replica.recentWrites.removalCount, now.instant + silenceLimit)
         let wait = Wait(
             waiter: .clusterQuery(clusterQuery, removalCount: removalCount), endsAt: end, givesUpAt: end,
             local: localPart(nil), questions: [], round: PeerRound(asking: others, in: ownership),
@@ -124,7 +124,7 @@ struct DeliveryBarrier: ~Copyable {
         let end = now.instant + min(question.timeout ?? Self.longestWait, Self.longestWait)
         // Members that wait until `end` need some more time to report their counts.
         let wait = Wait(
-            waiter: .user(id), endsAt: end, givesUpAt: end + patience,
+            waiter: .user(id), endsAt: end, givesUpAt: end + silenceLimit,
             local: own.map { localPart($0.options) } ?? .finished, questions: questions,
             round: PeerRound(asking: others, in: ownership), result: result)
         _ = begin(wait, over: &rpc, at: now)
@@ -135,7 +135,8 @@ struct DeliveryBarrier: ~Copyable {
         _ request: UInt64, _ reader: inout WireReader, on link: LinkID, over rpc: inout PeerRPC,
         at now: Moment
     ) throws(WireError) {
-        let time = reader.remainingByteCount > 0 ? .milliseconds(try reader.readUInt32()) : patience * 3 / 4
+        let time =
+            reader.remainingByteCount > 0 ? .milliseconds(try reader.readUInt32()) : silenceLimit * 3 / 4
         let (options, end) = (try reader.readTallyTerms(), now.instant + min(time, Self.longestWait))
         let wait = Wait(
             waiter: .peer(link, request: request), endsAt: end, givesUpAt: end, local: localPart(options),

@@ -10,7 +10,7 @@ import GridWire
 /// When membership gossip arrives on a connection, this node replies with the fences, unless it has sent them on it before.
 struct FenceGossip: Sendable {
     /// Refused fences are retried later if they are less than this far ahead of the clock.
-    private static let patience = Duration.seconds(60)
+    private static let retryWindow = Duration.seconds(60)
 
     private var told = ToldLinks<UInt64>()
     /// Fences that were refused, because the clock here is behind.
@@ -31,7 +31,7 @@ struct FenceGossip: Sendable {
     }
 
     mutating func receive(_ fences: FlushFences, at replica: Replica, now: Moment) {
-        if !replica.raise(fences, at: now.wall), fences.latest.wall < now.wall + Self.patience {
+        if !replica.raise(fences, at: now.wall), fences.latest.wall < now.wall + Self.retryWindow {
             deferred = fences
         }
     }

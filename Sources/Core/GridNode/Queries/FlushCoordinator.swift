@@ -21,7 +21,7 @@ struct FlushCoordinator: ~Copyable {
         /// Identifies the flush to the members.
         let name: HybridTimestamp
         /// Until when the first round is repeated while members disagree on the membership.
-        let patienceEndsAt: Instant
+        let timesOutAt: Instant
         let endsAt: Instant
         var round: PeerRound
         /// `nil` in the first round.
@@ -60,7 +60,7 @@ struct FlushCoordinator: ~Copyable {
         hold(for: name, at: now)
         let key = flushes.insert(
             Flush(
-                id: id, space: space, name: name, patienceEndsAt: now.instant + configuration.patience,
+                id: id, space: space, name: name, timesOutAt: now.instant + configuration.failoverTimeout,
                 endsAt: now.instant + configuration.writeTimeout, round: round))
         timetable.add(key, at: now.instant + Self.pause)
         advance(key, isOnTime: false, over: &rpc, at: now)
@@ -117,7 +117,7 @@ struct FlushCoordinator: ~Copyable {
         if flush.fences == nil, flush.round.isOver {
             let isDisputed =
                 flush.isViewDisputed || replica.isPlacementDue || flush.round.ownership !== replica.ownership
-            if !isDisputed || flush.patienceEndsAt <= now.instant {
+            if !isDisputed || flush.timesOutAt <= now.instant {
                 let fences = FlushFences(flushing: flush.space, upTo: replica.clock.stamp(at: now.wall))
                 _ = raise(fences, for: flush.name, at: now)
                 flush.fences = fences
@@ -168,7 +168,7 @@ struct FlushCoordinator: ~Copyable {
 
     private func hold(for name: HybridTimestamp, at now: Moment) {
         replica.primaryState.hold(
-            for: name, until: now.instant + configuration.patience * 3 / 2, at: now.instant)
+            for: name, until: now.instant + configuration.failoverTimeout * 3 / 2, at: now.instant)
         // Wait for running changes, so that they have their timestamps before the clock is read.
         replica.store.waitForWriters()
     }

@@ -162,7 +162,7 @@ struct BoundedReadCoordinator: ~Copyable {
             return tell(proofs, over: &rpc, at: now)
         }
         // A silent owner must not keep the others from being asked.
-        timetable.add((key, .askNextOwner), at: now.instant + prover.patience * 3 / 2)
+        timetable.add((key, .askNextOwner), at: now.instant + prover.watermarkTimeout * 3 / 2)
         let request = rpc.ask(
             read.ownership.addresses[Int(node)], kind: DataKind.boundedRead,
             purpose: .boundedRead(key, node: node), tracedBy: read.trace, at: now

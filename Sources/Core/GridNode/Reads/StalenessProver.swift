@@ -24,7 +24,7 @@ struct StalenessProver: Sendable {
         let stamp: HybridTimestamp
         let origin: Origin
         /// When the read stops waiting for watermarks.
-        let patienceEndsAt: Instant
+        let timesOutAt: Instant
     }
 
     /// When the next questions are due.
@@ -43,7 +43,7 @@ struct StalenessProver: Sendable {
     }
 
     /// For how long a read waits for the members.
-    var patience: Duration { configuration.readTimeout / 4 }
+    var watermarkTimeout: Duration { configuration.readTimeout / 4 }
 
     /// Answers a read once this node has every write up to `stamp`, or names the members that prevent the proof.
     mutating func prove(
@@ -61,7 +61,9 @@ struct StalenessProver: Sendable {
             return [(origin, .incomplete(absentees))]
         }
         readers.append(
-            Reader(key: key, slot: slot, stamp: stamp, origin: origin, patienceEndsAt: now.instant + patience)
+            Reader(
+                key: key, slot: slot, stamp: stamp, origin: origin, timesOutAt: now.instant + watermarkTimeout
+            )
         )
         return gather(over: &rpc, at: now)
     }
@@ -133,7 +135,7 @@ struct StalenessProver: Sendable {
                         reader.origin,
                         .complete(replica.answer(forKey: reader.key.span, in: reader.slot, readAt: now.wall))
                     ))
-            } else if reader.patienceEndsAt <= now.instant {
+            } else if reader.timesOutAt <= now.instant {
                 proofs.append(
                     (reader.origin, .incomplete(ownership.nodes(watermarks.missing(upTo: reader.stamp)))))
             } else {

@@ -64,7 +64,7 @@ struct RepairScheduler: Sendable {
     private var lastComparisons = SlotSet()
     /// The differing slots of a check that is being repeated, and when they were found.
     private var firstLook: (differing: SlotSet, at: Moment)?
-    private var patience = RetransmissionTimeout()
+    private var retransmission = RetransmissionTimeout()
     /// Caches that the store has digests, because asking it takes the lock of every shard.
     private var hasDigests = false
 
@@ -110,7 +110,7 @@ struct RepairScheduler: Sendable {
     mutating func receive(_ answer: Answer?, sentAt: Instant, over rpc: inout PeerRPC, at now: Moment) -> Bool
     {
         comparison.request = nil
-        if answer != nil { patience.confirmed(after: now.instant.elapsed(since: sentAt)) }
+        if answer != nil { retransmission.confirmed(after: now.instant.elapsed(since: sentAt)) }
         switch answer {
         case .discarded where !comparison.doubted.isEmpty:
             for outcome in exchange(&comparison.doubted, with: []) { finish(outcome) }
@@ -139,7 +139,7 @@ struct RepairScheduler: Sendable {
         learn(known(outcomes, over: rpc, at: now), over: &rpc, at: now)
     }
 
-    mutating func noteTimeout(after age: Duration) { patience.expired(after: age) }
+    mutating func noteTimeout(after age: Duration) { retransmission.expired(after: age) }
 
     func checkInvariants(over rpc: borrowing PeerRPC) {
         if let request = comparison.request {
@@ -244,7 +244,8 @@ struct RepairScheduler: Sendable {
             abandon()
             return configuration.retryDelay
         }
-        rpc.set(.request(request), at: now.instant + patience.timeout(atMost: configuration.batchTimeout))
+        rpc.set(
+            .request(request), at: now.instant + retransmission.timeout(atMost: configuration.batchTimeout))
         return nil
     }
 

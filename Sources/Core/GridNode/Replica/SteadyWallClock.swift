@@ -3,7 +3,7 @@ import GridDeterminism
 /// A wall clock that ignores unconfirmed jumps ahead, for irreversible steps such as stamping a write or expiring a value.
 ///
 /// A clock that is set ahead by mistake is often corrected a moment later. So a jump ahead counts only when the timestamps of
-/// other members show the same jump. A node that is alone accepts a jump once it has lasted for `patience`. Until then, time
+/// other members show the same jump. A node that is alone accepts a jump once it has lasted for `minimumJumpDuration`. Until then, time
 /// advances by the monotonic clock.
 ///
 /// A machine that wakes from a suspend sees the same jump, because its monotonic clock stood still. That jump counts at once if
@@ -15,9 +15,9 @@ struct SteadyWallClock: Sendable {
     /// How far the two clocks may differ from one reading to the next.
     private static let tolerance = Duration.seconds(1)
     /// How long a jump must last before the node announces it to others or, if it is alone, accepts it.
-    private static let patience = Duration.seconds(60)
+    private static let minimumJumpDuration = Duration.seconds(60)
     /// The shorter wait for a clock that was already ahead when this node joined, because the others may be wrong.
-    private static let patienceAtStart = Duration.seconds(3)
+    private static let minimumJumpDurationAtStart = Duration.seconds(3)
 
     /// The last accepted reading.
     private var base: Moment?
@@ -72,8 +72,9 @@ struct SteadyWallClock: Sendable {
 
     /// The time to announce to other members; it includes a lasting jump, so that those with the same jump can confirm it.
     func announcement(at now: Moment) -> WallTime {
-        let patience = wasConfirmed ? Self.patience : Self.patienceAtStart
-        return jumpedAt.map { now.instant < $0 + patience } ?? false ? expectedTime(at: now) : now.wall
+        let minimumJumpDuration = wasConfirmed ? Self.minimumJumpDuration : Self.minimumJumpDurationAtStart
+        return jumpedAt.map { now.instant < $0 + minimumJumpDuration } ?? false
+            ? expectedTime(at: now) : now.wall
     }
 
     private func expectedTime(at now: Moment) -> WallTime {
@@ -81,6 +82,6 @@ struct SteadyWallClock: Sendable {
     }
 
     private func hasJumpLasted(at now: Instant) -> Bool {
-        jumpedAt.map { now.elapsed(since: $0) >= Self.patience } ?? false
+        jumpedAt.map { now.elapsed(since: $0) >= Self.minimumJumpDuration } ?? false
     }
 }

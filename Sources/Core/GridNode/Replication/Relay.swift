@@ -81,10 +81,10 @@ struct Relay {
     ///
     /// If this node is no owner, it queues the entry itself, so that a placement change can redirect it to the next owner.
     func passOn(
-        _ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>, isNews: Bool
+        _ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>, isNew: Bool
     ) -> [Outbox] {
         let slot = KeySlot(of: key)
-        let recipients = recipients(in: slot, isNews: isNews)
+        let recipients = recipients(in: slot, isNew: isNew)
         guard !recipients.isEmpty else { return [] }
         let copy = [UInt8](copying: key)
         let form = ownership.owns(slot) ? nil : StoredForm(metadata: metadata, copying: stored)
@@ -101,17 +101,17 @@ struct Relay {
     }
 
     /// Passes on a change of a large entry, which is read from the store when it is sent; returns the outboxes to be woken.
-    func passOn(_ key: Span<UInt8>, _ version: Version, as delta: PriorVersion, isNews: Bool) -> [Outbox] {
+    func passOn(_ key: Span<UInt8>, _ version: Version, as delta: PriorVersion, isNew: Bool) -> [Outbox] {
         let slot = KeySlot(of: key)
-        return recipients(in: slot, isNews: isNews).filter {
+        return recipients(in: slot, isNew: isNew).filter {
             $0.enqueue(key, in: slot, version: version, delta: delta, isRepetition: true) == .wakesFlusher
         }
     }
 
-    private func recipients(in slot: KeySlot, isNews: Bool) -> [Outbox] {
+    private func recipients(in slot: KeySlot, isNew: Bool) -> [Outbox] {
         let owners = ownership.table.owners(of: slot)
         let isLocal = ownership.isLocal(owners)
-        guard isNews || (isLocal && senderIndex.map(owners.contains) != true) else { return [] }
+        guard isNew || (isLocal && senderIndex.map(owners.contains) != true) else { return [] }
         return owners.compactMap { ownership.outboxes[Int($0)] }.filter { !(isLocal && $0.peer == sender) }
     }
 }

@@ -128,15 +128,15 @@ struct ReplicationReceiver: ~Copyable {
             // An entry that this node does not store would look new each time it arrives, so only its age stops the relaying.
             let isKept = replica.store.metadata(forKey: key, in: slot) != nil
             guard isKept || now.wall < metadata.version.timestamp.wall + relayLimit else { return }
-            let isNews = held.map { $0 < metadata.version } ?? true
+            let isNew = held.map { $0 < metadata.version } ?? true
             guard isPatch || isKept && stored.count > CollectionExtent.briefByteCount
-            else { return relayed += relay.passOn(key, metadata, stored, isNews: isNews) }
+            else { return relayed += relay.passOn(key, metadata, stored, isNew: isNew) }
             // The owners usually have a large entry already, so they get only its version or its delta, and ask for the rest if
             // they lack it.
-            let base = isPatch || !isNews ? held ?? metadata.version : metadata.version
+            let base = isPatch || !isNew ? held ?? metadata.version : metadata.version
             let delta = PriorVersion(
                 metadata.isCollection ? base : metadata.version, isOfCollection: metadata.isCollection)
-            relayed += relay.passOn(key, metadata.version, as: delta, isNews: isNews)
+            relayed += relay.passOn(key, metadata.version, as: delta, isNew: isNew)
         }
         if hasDropped, receipt == .merged { receipt = .evicted }
         if !missing.isEmpty {
@@ -242,7 +242,7 @@ struct ReplicationReceiver: ~Copyable {
             }
             guard isRelayed, held.map({ $0 < version }) ?? true else { continue }
             if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
-            woken += relay.passOn(key, version, as: base, isNews: true)
+            woken += relay.passOn(key, version, as: base, isNew: true)
         }
         return missing
     }

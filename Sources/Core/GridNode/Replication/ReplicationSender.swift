@@ -31,7 +31,7 @@ struct ReplicationSender: ~Copyable {
         /// The earliest time at which the owner wants the next batch of slots.
         var slotsAreWantedAt = Instant.zero
         var detour = Detour()
-        var patience = RetransmissionTimeout()
+        var retransmission = RetransmissionTimeout()
         var window = HandoffWindow()
         var delayed = DelayedAcknowledgements()
         /// The slots whose changes the owner gets through a gateway; `nil` until it is needed.
@@ -122,7 +122,7 @@ struct ReplicationSender: ~Copyable {
             guard let index else { return }
             if !flushes[index].delayed.remove(batch) {
                 let roundTrip = now.instant.elapsed(since: sentAt)
-                flushes[index].patience.confirmed(after: roundTrip)
+                flushes[index].retransmission.confirmed(after: roundTrip)
                 flushes[index].window.confirmed(after: roundTrip, at: now.instant)
             }
             if flushes[index].inFlight.first == batch { flushes[index].advancedAt = now.instant }
@@ -194,7 +194,8 @@ struct ReplicationSender: ~Copyable {
             let index = index(of: outbox)
         else { return false }
         let end = min(
-            flushes[index].advancedAt + flushes[index].patience.timeout(atMost: configuration.batchTimeout),
+            flushes[index].advancedAt
+                + flushes[index].retransmission.timeout(atMost: configuration.batchTimeout),
             pending.sentAt + configuration.batchTimeout)
         if now.instant < end { rpc.set(.request(request), at: end) }
         return now.instant < end
@@ -204,7 +205,7 @@ struct ReplicationSender: ~Copyable {
     mutating func noteTimeout(of request: PeerRequest, at now: Moment) {
         let age = now.instant.elapsed(since: request.sentAt)
         if case .batch(let outbox, _) = request.purpose, let index = index(of: outbox) {
-            flushes[index].patience.expired(after: age)
+            flushes[index].retransmission.expired(after: age)
         }
         if case .comparison(let outbox) = request.purpose, let index = index(of: outbox) {
             flushes[index].repair.noteTimeout(after: age)
@@ -438,7 +439,7 @@ struct ReplicationSender: ~Copyable {
             flushes[index].window.sentSlots(
                 byteCount: content.slotCost, in: request, at: now.instant)
         }
-        let timeout = flushes[index].patience.timeout(atMost: configuration.batchTimeout)
+        let timeout = flushes[index].retransmission.timeout(atMost: configuration.batchTimeout)
         rpc.set(.request(request), at: now.instant + timeout)
         rpc.statistics.sentBatchCount += 1
         return true

@@ -18,7 +18,7 @@ struct InvalidationCoordinator: ~Copyable {
         let id: ClusterQueryID
         let tags: [TagID]
         /// Until when a round is repeated while members disagree on the membership.
-        let patienceEndsAt: Instant
+        let timesOutAt: Instant
         let endsAt: Instant
         var stamp: HybridTimestamp
         var round: PeerRound
@@ -52,7 +52,7 @@ struct InvalidationCoordinator: ~Copyable {
         _ = raise(tags, to: stamp, at: now.wall)
         let key = invalidations.insert(
             Invalidation(
-                id: id, tags: tags, patienceEndsAt: now.instant + configuration.patience,
+                id: id, tags: tags, timesOutAt: now.instant + configuration.failoverTimeout,
                 endsAt: now.instant + configuration.writeTimeout, stamp: stamp, round: round(over: rpc)))
         timetable.add(key, at: now.instant + Self.pause)
         advance(key, isOnTime: false, over: &rpc, at: now)
@@ -126,7 +126,7 @@ struct InvalidationCoordinator: ~Copyable {
                     answered: 0, required: 1, unreachable: round.ownership.nodes(hosts))
                 return finish(key, with: failure, over: &rpc)
             }
-            if isDisputed, now.instant < invalidation.patienceEndsAt {
+            if isDisputed, now.instant < invalidation.timesOutAt {
                 guard exchange(&mayRepeat, with: false) else { break }
                 invalidation.isRaised = false
             } else if !invalidation.isRaised, invalidation.latestBasis > invalidation.stamp,

@@ -162,7 +162,9 @@ struct VisibilityBarrier: ~Copyable {
             return request.map { [$0] }
         }
         if !round.isLocalDrained { round.isLocalDrained = drain.advance(&round.local, over: &rpc, at: now) }
-        if age >= configuration.batchTimeout + configuration.patience { round.peers.giveUp(over: &rpc) }
+        if age >= configuration.batchTimeout + configuration.failoverTimeout {
+            round.peers.giveUp(over: &rpc)
+        }
         return round.isLocalDrained && round.peers.isOver
     }
 

@@ -11,7 +11,7 @@ private import Synchronization
 /// <doc:Replication>.
 final class BackPressure: Sendable {
     /// An owner that confirms nothing for this long counts as gone, and no longer slows writers down.
-    private static let patience = Duration.seconds(1)
+    private static let confirmationTimeout = Duration.seconds(1)
 
     /// Until when there may be pressure, in wall-clock milliseconds; usually there is none, and a write costs one atomic load.
     private let end = Atomic<UInt64>(0)
@@ -23,7 +23,7 @@ final class BackPressure: Sendable {
     /// Checks an outbox for pressure after its peer has confirmed a batch.
     func observe(_ outbox: Outbox, at wall: WallTime) {
         guard outbox.pressure(confirmingSince: wall) > 0 else { return }
-        end.store((wall + Self.patience).milliseconds, ordering: .relaxed)
+        end.store((wall + Self.confirmationTimeout).milliseconds, ordering: .relaxed)
     }
 
     /// The pressure on writers of a slot, from 0 to 100.
@@ -31,6 +31,6 @@ final class BackPressure: Sendable {
         guard isPossible(at: wall) else { return 0 }
         let ownership = ownership()
         let outboxes = ownership.table.owners(of: slot).lazy.compactMap { ownership.outboxes[Int($0)] }
-        return outboxes.map { $0.pressure(confirmingSince: wall - Self.patience) }.max() ?? 0
+        return outboxes.map { $0.pressure(confirmingSince: wall - Self.confirmationTimeout) }.max() ?? 0
     }
 }

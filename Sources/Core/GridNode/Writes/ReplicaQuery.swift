@@ -90,7 +90,7 @@ struct ReplicaQuery: ~Copyable {
         {
             guard !hasArrived else { return .answer(forwarded, .decided(answer)) }
             // Wait for replication to bring the missing edits, which cost far less than the whole value.
-            if now.instant < min(forwarded.beganAt + configuration.patience, forwarded.endsAt) {
+            if now.instant < min(forwarded.beganAt + configuration.failoverTimeout, forwarded.endsAt) {
                 postponed.add(.fetchCopies(forwarded, answer, from: source), at: now.instant + Self.pause)
                 return nil
             }

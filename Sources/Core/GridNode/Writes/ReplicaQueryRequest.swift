@@ -129,11 +129,11 @@ extension ReplicaQueryResponse {
         }
         let marks = replica.historyCheck.marks
         let held = replica.store.metadata(forKey: queryRequest.key.span, in: slot)
-        let isNews =
+        let isNew =
             queryRequest.wantsEntry
             && held.flatMap { held in queryRequest.known.map { $0 < held.version } } ?? true
         let extent: CollectionExtent =
-            !isNews
+            !isNew
             ? .outline
             : queryRequest.isBrief
                 ? .brief(since: queryRequest.known) : queryRequest.known.map { .changes(since: $0) } ?? .whole

@@ -200,7 +200,8 @@ struct RequestForwarder: ~Copyable {
             let version = replica.recentWrites.exactVersion(
                 ofKey: forwarded.operation.key, at: replica, now.wall)
             mayGoOn =
-                !isPassedUp && age < configuration.patience && (version == nil || replica.readsFromPrimary)
+                !isPassedUp && age < configuration.failoverTimeout
+                && (version == nil || replica.readsFromPrimary)
         case .notPrimary:
             mayGoOn = !isPassedUp && (forwarded.isForUser || !forwarded.options.insists)
             if forwarded.options.insists {
@@ -249,7 +250,8 @@ struct RequestForwarder: ~Copyable {
             if let form, !forwarded.options.watches,
                 AnswerAdoption(replica: replica).isOvertaken(
                     form, ofKey: key.span, askedAt: sent.dispatch.stamp.wall,
-                    awaitsFences: now.instant < forwarded.beganAt + configuration.patience, at: now.wall)
+                    awaitsFences: now.instant < forwarded.beganAt + configuration.failoverTimeout,
+                    at: now.wall)
             {
                 return .retry(forwarded, after: .again)
             }
@@ -355,7 +357,8 @@ struct RequestForwarder: ~Copyable {
         guard let floor = forwarded.options.nearFloor, !floor.standsForLoss else { return false }
         // A write that this node has stamped reaches the primary no sooner than the near owner, so waiting longer costs nothing.
         // For other writes, enough time has to remain to replace a silent primary.
-        let time = floor.origin == replica.origin ? configuration.patience : configuration.longestRoundTrip
+        let time =
+            floor.origin == replica.origin ? configuration.failoverTimeout : configuration.longestRoundTrip
         return now.instant < forwarded.beganAt + time
     }
 
@@ -464,8 +467,9 @@ struct RequestForwarder: ~Copyable {
         let decidesItself =
             choice.node == route.ownership.ordering.primary(of: forwarded.slot)
             || forwarded.options.nearFloor != nil
-        let patience = max(configuration.patience, route.ownership.proximity.roundTrip(to: choice.node) * 2)
-        return patience * (decidesItself ? 1 : 2) + transfer
+        let attemptTimeout = max(
+            configuration.failoverTimeout, route.ownership.proximity.roundTrip(to: choice.node) * 2)
+        return attemptTimeout * (decidesItself ? 1 : 2) + transfer
     }
 
     /// Whether a write of concern `local` that was made here has yet to reach the member, and is worth waiting for.
@@ -475,7 +479,7 @@ struct RequestForwarder: ~Copyable {
         -> Bool
     {
         guard replica.recentWrites.hasUnordered(at: now.wall), let outbox,
-            now.instant < forwarded.beganAt + configuration.patience,
+            now.instant < forwarded.beganAt + configuration.failoverTimeout,
             forwarded.operation.keys.contains(where: outbox.isSending)
         else { return false }
         if let awaited = forwarded.history.awaited, awaited.outbox == outbox.number {

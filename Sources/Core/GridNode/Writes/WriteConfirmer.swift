@@ -160,7 +160,8 @@ struct WriteConfirmer: ~Copyable {
         of parts: [Part], for key: Key, _ forwarded: borrowing ForwardedRequest, over rpc: inout PeerRPC,
         at now: Moment
     ) {
-        let end = now.instant + min(configuration.patience, forwarded.endsAt.elapsed(since: now.instant) / 2)
+        let end =
+            now.instant + min(configuration.failoverTimeout, forwarded.endsAt.elapsed(since: now.instant) / 2)
         for holder in replica.copyHolders(toRecallFor: forwarded.concern, at: now.instant) {
             let request = rpc.ask(
                 holder.address, kind: DataKind.recall, purpose: .write(.recall(key)), at: now

@@ -9,7 +9,7 @@ import GridVersioning
 /// The batches whose acknowledgement waits, because they name changes that the gateway of this node's zone is yet to pass on.
 ///
 /// The sender thus still hears from every owner that it has a change. If a change does not come in time, this node refuses it,
-/// and the sender sends it directly and bypasses the gateway for a while. So a single value that takes longer than `patience` to
+/// and the sender sends it directly and bypasses the gateway for a while. So a single value that takes longer than `stallTimeout` to
 /// reach the gateway crosses between the zones twice.
 struct AwaitedReferences: Sendable {
     /// A change of which only key and version have come.
@@ -28,7 +28,7 @@ struct AwaitedReferences: Sendable {
 
     /// How long a batch waits while no awaited change of its sender arrives: half of the sender's shortest
     /// retransmission timeout.
-    private static let patience = Duration.milliseconds(500)
+    private static let stallTimeout = Duration.milliseconds(500)
     /// How long a batch waits at most while the gateway works through a backlog.
     private static let maximumWait = Duration.seconds(4)
     private static let pauses = Duration.milliseconds(2)...Duration.milliseconds(16)
@@ -70,9 +70,9 @@ struct AwaitedReferences: Sendable {
             hasDropped = false
             batch.references = batch.references.drop(while: hasCome)
             let hasProgressed = batch.references.count < count
-            progress.removeAll { $0.at + Self.patience <= now || hasProgressed && $0.link == link }
+            progress.removeAll { $0.at + Self.stallTimeout <= now || hasProgressed && $0.link == link }
             if hasProgressed { progress.append((link, now)) }
-            let time = progress.contains { $0.link == link } ? Self.maximumWait : Self.patience
+            let time = progress.contains { $0.link == link } ? Self.maximumWait : Self.stallTimeout
             let isOver = batch.references.isEmpty || batch.receivedAt + time <= now
             if isOver { batch.references.removeAll(where: hasCome) }
             if hasDropped, batch.answer.receipt == .merged { batch.answer.receipt = .evicted }

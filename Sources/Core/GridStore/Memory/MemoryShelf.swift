@@ -3,7 +3,7 @@
 /// Sizes are divided into classes as those of places are; see ``SizeClasses``.
 struct MemoryShelf {
     /// How many blocks of the matching class are examined before a larger block is split.
-    private static let patience = 8
+    private static let scanLimit = 8
 
     /// The address of the first block of each class, or zero.
     private var firsts: [UInt]
@@ -50,7 +50,7 @@ struct MemoryShelf {
     mutating func take(byteCount: Int) -> MemoryBlock? {
         let number = Self.number(forByteCount: byteCount)
         var candidate = first(number)
-        for _ in 0..<Self.patience {
+        for _ in 0..<Self.scanLimit {
             guard let block = candidate else { break }
             if block.byteCount >= byteCount {
                 remove(block)

@@ -95,11 +95,11 @@ extension ReaderRegistry {
             shardNumber: number, earlierFenceCount: begunFenceCount.load(ordering: .sequentiallyConsistent))
     }
 
-    /// Whether a grace period is over; polls its readers up to `patience` times.
+    /// Whether a grace period is over; polls its readers up to `pollLimit` times.
     ///
     /// A fence on all threads takes as long as several writes, and one serves all shards. So only an urgent caller runs one; the
     /// other callers wait until an urgent one has.
-    func hasPassed(_ period: inout GracePeriod, patience: Int, isUrgent: Bool) -> Bool {
+    func hasPassed(_ period: inout GracePeriod, pollLimit: Int, isUrgent: Bool) -> Bool {
         if !period.isFenced {
             let others = otherThreads
             if others.isEmpty { return true }
@@ -114,7 +114,7 @@ extension ReaderRegistry {
                 }
             }
         }
-        for _ in 0..<patience {
+        for _ in 0..<pollLimit {
             period.awaited.removeAll { thread, word in
                 records[thread].place.load(ordering: .acquiring) != word
             }
@@ -128,7 +128,7 @@ extension ReaderRegistry {
     /// Readers only copy, so they are gone in a moment, or as soon as the system lets them run.
     func waitForReaders(ofShard number: Int) {
         var period = beginGracePeriod(inShard: number)
-        while !hasPassed(&period, patience: 1_024, isUrgent: true) { letOthersRun() }
+        while !hasPassed(&period, pollLimit: 1_024, isUrgent: true) { letOthersRun() }
     }
 
     /// Yields the CPU, so that an awaited reader can run.

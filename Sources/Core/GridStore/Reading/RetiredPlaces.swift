@@ -39,18 +39,18 @@ struct RetiredPlaces: ~Copyable {
         waitingByteCount += byteCount
     }
 
-    /// Returns whether more places have become ready for ``popUnseen()``; polls the readers up to `patience` times.
+    /// Returns whether more places have become ready for ``popUnseen()``; polls the readers up to `pollLimit` times.
     ///
     /// If other threads read and the call is not urgent, the places wait for the next call. By then another shard may have run the
     /// fence that this one needs.
     mutating func advance(
-        _ readers: ReaderRegistry, ofShard shardNumber: Int, patience: Int, isUrgent: Bool
+        _ readers: ReaderRegistry, ofShard shardNumber: Int, pollLimit: Int, isUrgent: Bool
     ) -> Bool {
         let hasWaited = !closed.isEmpty
         if !hasWaited { close(readers, ofShard: shardNumber) }
         guard var period = gracePeriod else { return false }
         gracePeriod = nil
-        guard readers.hasPassed(&period, patience: patience, isUrgent: isUrgent || hasWaited) else {
+        guard readers.hasPassed(&period, pollLimit: pollLimit, isUrgent: isUrgent || hasWaited) else {
             gracePeriod = period
             return false
         }

@@ -336,16 +336,16 @@ struct EntryTable: ~Copyable {
     @inline(never)
     private mutating func reclaimSome() {
         freeUnseen()
-        _ = retired.advance(shared.readers, ofShard: number, patience: 4, isUrgent: false)
+        _ = retired.advance(shared.readers, ofShard: number, pollLimit: 4, isUrgent: false)
     }
 
-    /// Frees all retired places that no reader sees any more; `patience` is how often it polls the readers.
+    /// Frees all retired places that no reader sees any more; `pollLimit` is how often it polls the readers.
     ///
     /// Without other readers it frees every place, so a store that one thread uses behaves the same in every run.
-    mutating func reclaimAll(patience: Int = 4) {
+    mutating func reclaimAll(pollLimit: Int = 4) {
         repeat {
             freeUnseen()
-        } while retired.advance(shared.readers, ofShard: number, patience: patience, isUrgent: true)
+        } while retired.advance(shared.readers, ofShard: number, pollLimit: pollLimit, isUrgent: true)
         // Each removal from the index retired a place. So if no place is waiting, no reader can see the spare index pages either.
         if retired.isEmpty { index.releasePages(budget: &budget) }
     }
@@ -356,7 +356,7 @@ struct EntryTable: ~Copyable {
     /// Frees every retired place, however long its readers take.
     mutating func waitForPlaces() {
         while !retired.isEmpty {
-            reclaimAll(patience: 1_024)
+            reclaimAll(pollLimit: 1_024)
             if !retired.isEmpty { shared.readers.letOthersRun() }
         }
     }
@@ -504,7 +504,7 @@ struct EntryTable: ~Copyable {
     ///
     /// - Complexity: O(n).
     mutating func checkInvariants(otherByteCount: Int, keySpaceByteCounts: inout [Int]) {
-        reclaimAll(patience: 1_024)
+        reclaimAll(pollLimit: 1_024)
         precondition(retired.isEmpty, "\(retired.waitingByteCount) bytes wait for readers")
         precondition(budget.usedByteCount <= budget.limitInBytes, "\(budget.usedByteCount) bytes are used")
         precondition(

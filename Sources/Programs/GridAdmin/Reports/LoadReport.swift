@@ -23,7 +23,7 @@ struct LoadReport {
     }
 
     /// The timeout for the members' answers, independent of `read_timeout`.
-    private static let patience = Duration.seconds(2)
+    private static let timeout = Duration.seconds(2)
 
     var rows: [Row]
     /// When the members were asked.
@@ -120,7 +120,7 @@ extension LoadReport {
                 answered.yield((index, answer))
             }
         }
-        let cancel = host.schedule(after: Self.patience) { answered.finish() }
+        let cancel = host.schedule(after: Self.timeout) { answered.finish() }
         for await (index, answer) in answers.prefix(live.count) {
             (rows[index].answer, rows[index].answeredAt) = (answer, SystemClock().wall)
         }

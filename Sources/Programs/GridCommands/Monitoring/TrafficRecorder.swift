@@ -23,7 +23,7 @@ package final class TrafficRecorder: TrafficSource {
     }
 
     /// The idle timeout: a recording ends if its rows are not fetched for this long.
-    private static let patience = Duration.seconds(10)
+    private static let idleTimeout = Duration.seconds(10)
     private static let maximumByteCount = 16 << 20
 
     private let recording = Locked<Recording?>(nil)
@@ -38,7 +38,7 @@ package final class TrafficRecorder: TrafficSource {
 
     package func begin(salt: [UInt8], partsPerMillion: Int, at now: WallTime) -> Bool {
         recording.withLock { recording in
-            if let recording, recording.salt != salt, now < recording.fetchedAt + Self.patience {
+            if let recording, recording.salt != salt, now < recording.fetchedAt + Self.idleTimeout {
                 return false
             }
             recording = Recording(salt: salt, partsPerMillion: UInt64(partsPerMillion), fetchedAt: now)
@@ -84,7 +84,7 @@ package final class TrafficRecorder: TrafficSource {
 
     private func terms(at now: WallTime) -> (salt: [UInt8], partsPerMillion: UInt64)? {
         recording.withLock { recording in
-            if let end = recording.map({ $0.fetchedAt + Self.patience }), end < now {
+            if let end = recording.map({ $0.fetchedAt + Self.idleTimeout }), end < now {
                 (recording, supervision[.recording]) = (nil, false)
             }
             return recording.map { ($0.salt, $0.partsPerMillion) }
