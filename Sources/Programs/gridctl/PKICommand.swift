@@ -1,5 +1,6 @@
 import GridCommandLine
 import GridDeterminism
+import GridFolder
 import GridIdentity
 import GridTLS
 

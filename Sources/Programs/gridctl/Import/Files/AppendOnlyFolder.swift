@@ -1,4 +1,5 @@
 import GridCommandLine
+import GridFolder
 
 #if canImport(Glibc)
     import Glibc
@@ -8,7 +9,7 @@ import GridCommandLine
 
 /// Finds the files of an append-only folder, each of which may have been compressed to a name with `.gz`.
 ///
-/// Memory safety: no call keeps the pointer to a path, and a directory entry is copied before the next is read.
+/// Memory safety: no call keeps the pointer to a path.
 enum AppendOnlyFolder {
     private static let maximumManifestByteCount = 128 << 10
 

@@ -5,7 +5,7 @@
 #endif
 
 /// The names of the entries of a folder, in no particular order; `nil` if it cannot be listed.
-func entryNames(in folder: String) -> [String]? {
+package func entryNames(in folder: String) -> [String]? {
     // Safe because the folder stays open until the function returns, and each name is copied before the next `readdir`.
     guard let directory = unsafe opendir(folder) else { return nil }
     defer { unsafe closedir(directory) }
