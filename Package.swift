@@ -289,8 +289,8 @@ let simulator: [Target] = [
         name: "gridsim",
         dependencies: [
             "CGridScenarios", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridGzip", "GridIdentity", "GridNode", "GridPlacement", "GridPlanner", "GridReplication",
-            "GridScenarioFiles", "GridSimulatedCluster", "GridSimulator", "GridTraces",
+            "GridFolder", "GridGzip", "GridIdentity", "GridNode", "GridPlacement", "GridPlanner",
+            "GridReplication", "GridScenarioFiles", "GridSimulatedCluster", "GridSimulator", "GridTraces",
         ],
         path: "Simulator/gridsim", swiftSettings: memorySafe),
 ]

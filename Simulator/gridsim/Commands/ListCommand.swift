@@ -4,10 +4,7 @@ import GridSimulator
 /// Lists the scenarios that can be run by name, with their descriptions.
 struct ListCommand {
     func run() throws(CommandProblem) -> ExitStatus {
-        let suffix = ScenarioFile.suffix
-        let local = namesOfFiles(in: ScenarioFile.folder).filter { $0.hasSuffix(suffix) }
-            .map { String($0.dropLast(suffix.count)) }
-        for name in Set(local + ShippedScenario.all.map(\.name)).sorted() {
+        for name in Set(ScenarioFile.localNames + ShippedScenario.all.map(\.name)).sorted() {
             let scenario = try ScenarioFile(listedAs: name).scenario
             let padding = String(repeating: " ", count: max(1, 24 - scenario.name.count))
             print(scenario.name + padding + scenario.summary)

@@ -1,6 +1,7 @@
 import GridCommandLine
 import GridConfiguration
 import GridDocument
+import GridFolder
 import GridScenarioFiles
 import GridSimulator
 
@@ -9,6 +10,13 @@ struct ScenarioFile: Sendable {
     /// Where a checkout has its scenarios; a file there takes precedence, so that an edit needs no build.
     static let folder = "configs/simulator"
     static let suffix = ".yaml"
+
+    /// The names of the scenarios in ``folder``, in no particular order; none if it cannot be listed.
+    static var localNames: [String] {
+        let files: [String] = entryNames(in: folder) ?? []
+        return files.filter { $0.hasSuffix(suffix) && !$0.hasPrefix(".") }
+            .map { String($0.dropLast(suffix.count)) }
+    }
 
     /// The argument that selects this scenario again: a path, or the name of a shipped one.
     let path: String
@@ -25,7 +33,7 @@ struct ScenarioFile: Sendable {
 
     /// Reads the scenario that `gridsim list` calls `name`.
     init(listedAs name: String) throws(CommandProblem) {
-        if namesOfFiles(in: Self.folder).contains(name + Self.suffix) {
+        if Self.localNames.contains(name) {
             try self.init(path: "\(Self.folder)/\(name)\(Self.suffix)")
         } else if let shipped = ShippedScenario.all.first(where: { $0.name == name }) {
             try self.init(Array(shipped.text.utf8), path: name)

@@ -12,8 +12,7 @@ package import GridSnapshotFormat
 /// A file is written as a draft, synchronized and then renamed, so that it is whole after any crash. Each write has a draft of
 /// its own, `NAME.RANDOM.partial`, which is listed and removed like an object.
 ///
-/// Memory safety: system calls get paths and buffers with their lengths, and keep no pointer; a directory entry is copied before the next
-/// one is read.
+/// Memory safety: system calls get paths and buffers with their lengths, and keep no pointer.
 package final class FolderStore: ObjectStore {
     private static let draftSuffix = ".partial"
     /// A draft that has not changed for this long belongs to a write that was killed.
@@ -105,21 +104,12 @@ package final class FolderStore: ObjectStore {
 
     /// `path` ends with a slash.
     private func files(in path: String) throws(SnapshotError) -> [(name: String, status: stat)] {
-        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC | O_DIRECTORY)
-        if descriptor < 0, errno == ENOENT { return [] }
-        guard descriptor >= 0 else { throw failure("list", path) }
-        guard let directory = unsafe fdopendir(descriptor) else {
-            defer { close(descriptor) }
+        guard let names = entryNames(in: path) else {
+            if errno == ENOENT { return [] }
             throw failure("list", path)
         }
-        defer { unsafe closedir(directory) }
         var files: [(name: String, status: stat)] = []
-        while true {
-            errno = 0
-            guard let entry = unsafe readdir(directory) else { break }
-            // The name is read through a pointer, because the entry may be shorter than `dirent`.
-            let start = unsafe UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
-            let name = unsafe String(cString: start.assumingMemoryBound(to: CChar.self))
+        for name in names {
             var status = stat()
             if unsafe stat(path + name, &status) == 0 {
                 if status.st_mode & S_IFMT == S_IFREG { files.append((name, status)) }
@@ -128,7 +118,6 @@ package final class FolderStore: ObjectStore {
                 throw failure("list", path)
             }
         }
-        guard errno == 0 else { throw failure("list", path) }
         return files
     }
 
