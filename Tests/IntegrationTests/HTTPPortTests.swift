@@ -99,6 +99,9 @@ extension GridcachedTests {
             #expect(try await gridctl("status").contains("Members   2 of 2 live"))
             let top = try await gridctl("top", "--count", "1")
             #expect(top.contains("Members   2 of 2 live") && !top.contains(" of 0 MiB"), "\(top)")
+            #expect(top.contains("Status, with totals of all members"), "\(top)")
+            let rate = top.split(separator: "\n").first { $0.hasPrefix("Commands") }
+            #expect(rate?.last?.isNumber == true, "\(top)")
             #expect(try await gridctl("ring", "-o", "json") == (await ask("\(address)/v1/ring")).text)
             let lonely = try ChildProcess(
                 Built.program("gridctl"), ["status", "--address", "127.0.0.1:1"], environment: [:])

@@ -79,12 +79,14 @@ extension CommandSpecification {
         CommandSpecification(
             "top",
             ofNode + [
-                Option("--interval", "SECONDS", "Refresh interval in seconds (default: 2)."),
+                Option(
+                    "--interval", "SECONDS",
+                    "Refresh interval in seconds (default: 2); at least 5 for the cluster's totals."),
                 Option(
                     "--count", "COUNT",
-                    "Number of refreshes (default: until interrupted)."),
+                    "Number of refreshes (default: until interrupted); 1 measures rates for a second."),
             ],
-            "Shows a node's activity, refreshed periodically."
+            "Shows the cluster's totals and a node's activity, refreshed periodically."
         ) { arguments throws(CommandProblem) in try TopCommand(arguments).run() },
         CommandSpecification(
             "watch", followedBy: Operand(placeholder: "PREFIX", isRequired: false),

@@ -35,12 +35,13 @@ enum NodeReport {
     /// The sync state of the slots, which shows all of them as synced only if every key has all its replicas.
     private static func sync(_ report: DocumentNode) -> String {
         let (owned, synced) = (report["owned_slots"].count, report["synced_slots"].count)
-        guard report["is_complete"].text != "true" else { return "\(synced) of \(owned) synced" }
+        let progress = "\(synced) of \(owned) slot replicas synced"
+        guard report["is_complete"].text != "true" else { return progress }
         let obstacles = report["obstacles"].items.map(\.text)
         guard let first = obstacles.first else {
             return "unknown: this node is too old to tell for the cluster"
         }
-        return (synced < owned ? "\(synced) of \(owned) synced: " : "not complete: ") + first
+        return (synced < owned ? "\(progress): " : "not complete: ") + first
             + (obstacles.count > 1 ? ", and \(obstacles.count - 1) more" : "")
     }
 

@@ -8,7 +8,7 @@ import GridRuntime
     import Darwin
 #endif
 
-/// Shows a node's activity, refreshed periodically.
+/// Shows the cluster's totals and one node's activity, refreshed periodically.
 struct TopCommand {
     /// What a node has counted at one moment.
     struct Numbers {
@@ -30,6 +30,8 @@ struct TopCommand {
         ("Evictions", "evictions"),
     ]
     private static let hotKeyCount = 5
+    /// The shortest time between two requests for `/v1/load`, for each of which the node queries every member.
+    private static let loadIntervalInSeconds = 5
 
     private let client: NodeClient
     private let hasColours: Bool
@@ -46,22 +48,45 @@ struct TopCommand {
     /// Refreshes the display `--count` times, or until the program is interrupted.
     func run() throws(CommandProblem) -> CommandResult {
         var former: Numbers?
+        var latestLoad: DocumentNode?
+        if pictureCount == 1 {
+            // A rate needs two samples, and no second picture follows.
+            former = try sample().numbers
+            sleep(1)
+        }
         for number in 0..<pictureCount {
             if number > 0 { sleep(UInt32(interval)) }
             do throws(CommandProblem) {
-                let cluster = try client.document("/v1/cluster")
-                let numbers = Numbers(
-                    milliseconds: cluster["now_ms"].count, statistics: try client.document("/v1/stats"))
-                let load = try client.clusterLoad()
+                let (cluster, numbers) = try sample()
+                let load: DocumentNode
+                if let latestLoad, !Self.isLoadDue(atPicture: number, intervalInSeconds: interval) {
+                    load = latestLoad
+                } else {
+                    load = try client.clusterLoad()
+                }
                 draw(Self.picture(of: cluster, load, numbers, since: former, hasColours: hasColours))
                 former = numbers
+                latestLoad = load
             } catch {
                 // A node that has answered before may be restarting.
-                guard former != nil else { throw error }
+                guard number > 0 else { throw error }
+                latestLoad = nil
                 draw(error.message)
             }
         }
         return CommandResult(text: "")
+    }
+
+    /// Whether the picture with this number, counted from 0, asks for the cluster's totals again.
+    static func isLoadDue(atPicture number: Int, intervalInSeconds: Int) -> Bool {
+        number.isMultiple(of: (loadIntervalInSeconds + intervalInSeconds - 1) / intervalInSeconds)
+    }
+
+    /// The node's view of the cluster, and its own counters.
+    private func sample() throws(CommandProblem) -> (cluster: DocumentNode, numbers: Numbers) {
+        let cluster = try client.document("/v1/cluster")
+        let statistics = try client.document("/v1/stats")
+        return (cluster, Numbers(milliseconds: cluster["now_ms"].count, statistics: statistics))
     }
 
     /// Prints one frame, clearing the screen first on a terminal.
@@ -78,9 +103,17 @@ struct TopCommand {
             let rate = former.flatMap { numbers.rate(of: name, since: $0) }
             rates.append(title, rate.map(String.init) ?? "-")
         }
-        return [
-            NodeReport.status(of: cluster, load, hasColours: hasColours), rates.text(),
-            NodeReport.hotKeys(of: numbers.statistics, limit: hotKeyCount),
-        ].joined(separator: "\n\n")
+        // Without `/v1/load`, the figures are those of the node alone.
+        let scope = load["members"].items.isEmpty ? "this node only" : "all members"
+        let status = NodeReport.status(of: cluster, load, hasColours: hasColours)
+        return """
+            Status, with totals of \(scope)
+            \(status)
+
+            Rates and hot keys of node \(cluster["node"].text) only
+            \(rates.text())
+
+            \(NodeReport.hotKeys(of: numbers.statistics, limit: hotKeyCount))
+            """
     }
 }

@@ -138,4 +138,36 @@ struct NodeReportTests {
         #expect(try numbers(3_000, 7).rate(of: "hits", since: former) == nil)
         #expect(try numbers(1_000, 100).rate(of: "hits", since: former) == nil)
     }
+
+    @Test("A picture says which figures are the cluster's and which the node's, and that replicas count")
+    func labels() throws {
+        let cluster = try read(#"{"cluster": "c", "node": "a", "members": []}"#)
+        let load = try read(
+            """
+            {"members": [{"name": "a"}], "total": {"hits": 1},
+             "sync": {"is_complete": true, "owned_slots": 49152, "synced_slots": 49152}}
+            """)
+        let ownLoad = try read(#"{"total": {"hits": 1}}"#)
+        let numbers = TopCommand.Numbers(milliseconds: 0, statistics: try read(#"{"hits": 1}"#))
+
+        let whole = TopCommand.picture(of: cluster, load, numbers, since: nil, hasColours: false)
+        let own = TopCommand.picture(of: cluster, ownLoad, numbers, since: nil, hasColours: false)
+
+        let lines: [String] = whole.split(separator: "\n").map { String($0) }
+        #expect(lines.first == "Status, with totals of all members")
+        #expect(lines.contains("Slots     49152 of 49152 slot replicas synced"))
+        #expect(lines.contains("Rates and hot keys of node a only"))
+        #expect(own.hasPrefix("Status, with totals of this node only"))
+    }
+
+    @Test("All members are queried for the first picture, and then at most every five seconds")
+    func loadInterval() {
+        func pictures(every seconds: Int) -> [Int] {
+            (0...6).filter { TopCommand.isLoadDue(atPicture: $0, intervalInSeconds: seconds) }
+        }
+
+        #expect(pictures(every: 1) == [0, 5])
+        #expect(pictures(every: 2) == [0, 3, 6])
+        #expect(pictures(every: 5) == [0, 1, 2, 3, 4, 5, 6])
+    }
 }
