@@ -84,7 +84,7 @@ struct MembershipContext: ~Copyable {
         isOutdated: Bool = false
     ) {
         let first = subject.flatMap { isOutdated || mustBeTold($0, with: content) ? $0 : nil }
-        let byteLimit = max(64, claimsByteLimit(within: configuration.maximumMessageByteCount))
+        let byteLimit = claimsByteLimit(within: configuration.maximumMessageByteCount)
         let claims = gossip.takeClaims(beginningWith: first, from: table, byteLimit: byteLimit, at: now)
         send(content, claims, to: address)
     }

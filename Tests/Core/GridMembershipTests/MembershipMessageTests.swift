@@ -145,6 +145,26 @@ struct MembershipMessageTests {
         #expect(known() == .current)
     }
 
+    @Test("A member with the longest name, host and zone is gossiped", arguments: [512, 1_400])
+    func longestClaim(messageByteCount: Int) throws {
+        func longMember(_ letter: String) throws -> Member {
+            let text = String(repeating: letter, count: 255)
+            let location = try #require(NodeAddress(host: text, port: 7000))
+            return Member(id: NodeID(name: text, epoch: 1), address: location, zone: text)
+        }
+        var configuration = MembershipConfiguration()
+        configuration.maximumMessageByteCount = messageByteCount
+        let node = TestNode(try longMember("a"), configuration: configuration)
+        let other = try longMember("b")
+        let news = MembershipMessage(sender: member("c", 3), content: .gossip, claims: [MemberClaim(other)])
+        _ = node.start(at: .zero)
+
+        _ = node.receive(news, at: .zero)
+        let claims = node.run(until: seconds(2)).messages.flatMap { $0.message.claims }
+
+        #expect(claims.contains { $0.member.id == other.id })
+    }
+
     @Test("A kind that only a newer version knows is counted and ignored")
     func unknownKind() {
         let node = TestNode(member("a", 1))

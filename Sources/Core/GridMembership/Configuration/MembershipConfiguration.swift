@@ -31,7 +31,7 @@ package struct MembershipConfiguration: Hashable, Sendable {
     package var transmissionMultiplier = 3
     /// The maximum number of members with an update waiting to be gossiped; push-pull exchanges repair what is dropped.
     package var maximumRumorCount = 512
-    /// The size up to which updates are piggybacked on a message; push-pull messages may be larger.
+    /// The size up to which updates are piggybacked on a message; one update always fits, and push-pull messages may be larger.
     package var maximumMessageByteCount = 1_400
 
     /// The minimum interval between the push-pull exchanges that a node starts because its view differs from a peer's.

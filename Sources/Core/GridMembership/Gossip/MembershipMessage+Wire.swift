@@ -131,11 +131,13 @@ struct ClaimsWriter: Sendable {
     var bytes: [UInt8] { claims.bytes }
 
     /// Adds `claim`; does nothing and returns `false` when more than `byteLimit` bytes would be taken.
+    ///
+    /// The first claim is added whatever its size, or a long one would never be sent and would block the updates behind it.
     mutating func append(_ claim: MemberClaim, byteLimit: Int) -> Bool {
         scratch.removeAll()
         scratch.write(claim)
         // The claim's length prefix takes up to four bytes.
-        guard claims.count + scratch.count + 4 <= byteLimit else { return false }
+        guard byteCount == 0 || byteCount + scratch.count + 4 <= byteLimit else { return false }
         let encoded = scratch
         claims.writeCountedBytes(encoded.span)
         return true
