@@ -21,14 +21,14 @@ static size_t offer_versions(const ngtcp2_version_cid *names, uint8_t *reply) {
 }
 
 int cgrid_quic_derive_reset_key(
-    const cgrid_quic_context *context, const void *remote, size_t remote_byte_count, uint8_t key[RESET_KEY_BYTE_COUNT]) {
-    return gnutls_hmac_fast(GNUTLS_MAC_SHA256, context->seed, sizeof context->seed, remote, remote_byte_count, key);
+    const cgrid_quic_context *context, const void *ends, size_t ends_byte_count, uint8_t key[RESET_KEY_BYTE_COUNT]) {
+    return gnutls_hmac_fast(GNUTLS_MAC_SHA256, context->seed, sizeof context->seed, ends, ends_byte_count, key);
 }
 
 // Tells a peer of a former life that its connection is gone (RFC 9000, section 10.3).
 static size_t deny_connection(
-    const cgrid_quic_context *context, const ngtcp2_version_cid *names, size_t byte_count, const void *remote,
-    size_t remote_byte_count, uint8_t *reply) {
+    const cgrid_quic_context *context, const ngtcp2_version_cid *names, size_t byte_count, const void *ends,
+    size_t ends_byte_count, uint8_t *reply) {
     uint8_t key[RESET_KEY_BYTE_COUNT], token[NGTCP2_STATELESS_RESET_TOKENLEN], random[64];
     // Shorter than what caused it, so that two such nodes do not answer each other for ever.
     size_t random_count = byte_count - 1 - sizeof token;
@@ -36,7 +36,7 @@ static size_t deny_connection(
     cgrid_quic_random(random, random_count, NULL);
     ngtcp2_cid name;
     ngtcp2_cid_init(&name, names->dcid, names->dcidlen);
-    if (cgrid_quic_derive_reset_key(context, remote, remote_byte_count, key) ||
+    if (cgrid_quic_derive_reset_key(context, ends, ends_byte_count, key) ||
         ngtcp2_crypto_generate_stateless_reset_token(token, key, sizeof key, &name)) {
         return 0;
     }
@@ -62,8 +62,8 @@ static size_t ask_again(
 
 // Makes the session of a stranger; `first_name` is what he called this side first, before he was asked again.
 static cgrid_quic_session *accept_stranger(
-    const cgrid_quic_context *context, const ngtcp2_pkt_hd *header, const ngtcp2_cid *first_name, const void *remote,
-    size_t remote_byte_count, size_t packet_limit, uint64_t now) {
+    const cgrid_quic_context *context, const ngtcp2_pkt_hd *header, const ngtcp2_cid *first_name, const void *ends,
+    size_t ends_byte_count, size_t packet_limit, uint64_t now) {
     cgrid_quic_session *session = cgrid_quic_session_create(context, packet_limit, 1, now);
     if (!session) return NULL;
     ngtcp2_settings settings;
@@ -81,7 +81,7 @@ static cgrid_quic_session *accept_stranger(
     parameters.stateless_reset_token_present = 1;
     ngtcp2_callbacks callbacks = cgrid_quic_callbacks(1);
     if (context->protocol) cgrid_quic_add_protocol_callbacks(&callbacks);
-    if (cgrid_quic_derive_reset_key(context, remote, remote_byte_count, session->reset_key) ||
+    if (cgrid_quic_derive_reset_key(context, ends, ends_byte_count, session->reset_key) ||
         ngtcp2_crypto_generate_stateless_reset_token(
             parameters.stateless_reset_token, session->reset_key, sizeof session->reset_key, &own) ||
         ngtcp2_conn_server_new(
@@ -96,8 +96,8 @@ static cgrid_quic_session *accept_stranger(
 
 int cgrid_quic_consider(
     const cgrid_quic_context *context, const void *datagram, size_t byte_count, const void *remote,
-    size_t remote_byte_count, int must_prove_address, size_t packet_limit, uint64_t now, uint8_t reply[1200], size_t *reply_byte_count,
-    cgrid_quic_session **accepted) {
+    size_t remote_byte_count, const void *ends, size_t ends_byte_count, int must_prove_address, size_t packet_limit, uint64_t now,
+    uint8_t reply[1200], size_t *reply_byte_count, cgrid_quic_session **accepted) {
     *reply_byte_count = 0;
     // The library ends the process for an empty one.
     if (!byte_count) return CGRID_QUIC_IGNORE;
@@ -112,7 +112,7 @@ int cgrid_quic_consider(
         size_t least = 1 + NGTCP2_MIN_STATELESS_RESET_RANDLEN + NGTCP2_STATELESS_RESET_TOKENLEN;
         if (byte_count >= least) {
             *reply_byte_count = deny_connection(
-                context, &names, byte_count, remote, remote_byte_count, reply);
+                context, &names, byte_count, ends, ends_byte_count, reply);
         }
     } else if (!result && is_long_enough) {
         ngtcp2_pkt_hd header;
@@ -126,7 +126,7 @@ int cgrid_quic_consider(
                              remote, (ngtcp2_socklen)remote_byte_count, &header.dcid, RETRY_TIMEOUT, now);
         if (has_proved_address || !must_prove_address) {
             *accepted = accept_stranger(
-                context, &header, has_proved_address ? &first_name : NULL, remote, remote_byte_count, packet_limit, now);
+                context, &header, has_proved_address ? &first_name : NULL, ends, ends_byte_count, packet_limit, now);
             return *accepted ? CGRID_QUIC_ACCEPT : CGRID_QUIC_IGNORE;
         }
         *reply_byte_count = ask_again(context, &header, remote, remote_byte_count, now, reply);

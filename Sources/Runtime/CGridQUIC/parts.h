@@ -179,10 +179,10 @@ int cgrid_quic_is_padding(const uint8_t *bytes, size_t byte_count);
 // Connections do not move, so all of them have the same path.
 extern const ngtcp2_path cgrid_quic_path;
 
-// Derives the key of the tokens for a peer at this address (RFC 9000, section 10.3.2). Whoever asks from elsewhere after a connection that
-// stands learns nothing that could end it (section 21.11).
+// Derives the key of the tokens for this pair of addresses (RFC 9000, section 10.3.2). Whoever asks after a connection that stands from
+// elsewhere, or asks another member with the same seed, learns nothing that could end it (section 21.11).
 int cgrid_quic_derive_reset_key(
-    const cgrid_quic_context *context, const void *remote, size_t remote_byte_count, uint8_t key[RESET_KEY_BYTE_COUNT]);
+    const cgrid_quic_context *context, const void *ends, size_t ends_byte_count, uint8_t key[RESET_KEY_BYTE_COUNT]);
 
 void cgrid_quic_random(uint8_t *bytes, size_t byte_count, const ngtcp2_rand_ctx *context);
 

@@ -71,15 +71,18 @@ package final class QUICCarrier: Carrier {
     /// - Parameters:
     ///   - datagram: the received datagram.
     ///   - remote: the sender's address.
+    ///   - local: the address that it was sent to, which keeps the stateless resets of members with one secret apart.
     ///   - mustProveAddress: whether the sender must first answer a QUIC Retry packet, which it cannot do from a forged address.
     ///   - packetLimit: the largest packet that the first hop of the path to the sender takes.
     ///   - now: the current time.
     /// - Returns: the action that the caller must take.
     package func consider(
-        _ datagram: Span<UInt8>, from remote: SocketAddress, mustProveAddress: Bool, packetLimit: Int = .max,
+        _ datagram: Span<UInt8>, from remote: SocketAddress, to local: SocketAddress? = nil,
+        mustProveAddress: Bool, packetLimit: Int = .max,
         at now: Instant
     ) -> QUICAnswer {
         context.consider(
-            datagram, from: remote, mustProveAddress: mustProveAddress, packetLimit: packetLimit, at: now)
+            datagram, from: remote, to: local, mustProveAddress: mustProveAddress, packetLimit: packetLimit,
+            at: now)
     }
 }

@@ -61,19 +61,22 @@ internal import GridTLS
     /// The round-trip time that is assumed for a client until one is measured.
     private static let clientRoundTrip = Duration.milliseconds(50)
 
-    /// Handles a datagram that belongs to no connection; see ``QUICCarrier/consider(_:from:mustProveAddress:packetLimit:at:)``.
+    /// Handles a datagram that belongs to no connection; see ``QUICCarrier/consider(_:from:to:mustProveAddress:packetLimit:at:)``.
     func consider(
-        _ datagram: Span<UInt8>, from remote: SocketAddress, mustProveAddress: Bool, packetLimit: Int = 0,
+        _ datagram: Span<UInt8>, from remote: SocketAddress, to local: SocketAddress? = nil,
+        mustProveAddress: Bool, packetLimit: Int = 0,
         at now: Instant
     ) -> QUICAnswer {
         var reply = [UInt8](repeating: 0, count: 1_200)
         var replyByteCount = 0
         var accepted: OpaquePointer?
+        let ends: [UInt8] = remote.bytes + (local?.bytes ?? [])
         // Safe because the shim keeps none of the buffers, and writes at most 1,200 bytes to `reply`.
         let result = unsafe datagram.withUnsafeBytes { bytes in
             unsafe remote.bytes.withUnsafeBytes { address in
                 unsafe cgrid_quic_consider(
-                    pointer, bytes.baseAddress, bytes.count, address.baseAddress, address.count,
+                    pointer, bytes.baseAddress, bytes.count, address.baseAddress, address.count, ends,
+                    ends.count,
                     mustProveAddress ? 1 : 0, packetLimit, now.nanoseconds, &reply, &replyByteCount, &accepted
                 )
             }

@@ -83,7 +83,8 @@ final class QUICListener: PeerListener, @unchecked Sendable {
         if let arrival = latest[key], now < arrival + Self.repetitionPeriod { return }
         let isBusy = latest.count >= Self.quietCount
         let answer = carrier.consider(
-            datagram, from: remote, mustProveAddress: isBusy, packetLimit: DatagramSocket.limit(to: remote),
+            datagram, from: remote, to: arrival.local, mustProveAddress: isBusy,
+            packetLimit: DatagramSocket.limit(to: remote),
             at: now)
         switch answer {
         case .nothing: break

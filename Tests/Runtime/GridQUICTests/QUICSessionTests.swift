@@ -252,6 +252,35 @@ struct QUICSessionTests {
         #expect(world.client.state == .ended)
     }
 
+    @Test(
+        "A restarted member resets its connections, and another member with the same secret cannot",
+        arguments: [("192.0.2.8:7946", true), ("192.0.2.9:7946", false), ("192.0.2.8:7947", false)])
+    func resetByMember(address: String, isReset: Bool) throws {
+        let (former, asked) = (try carrier(), try carrier())
+        let remote = try #require(NodeAddress("192.0.2.1:1").flatMap(SocketAddress.init(literal:)))
+        let local = try #require(NodeAddress(address).flatMap(SocketAddress.init(literal:)))
+        var world = QUICWorld(from: former, to: former)
+        world.serverAddress = NodeAddress("192.0.2.8:7946").flatMap(SocketAddress.init(literal:))
+        try #require(world.run { $0.client.state == .established })
+        world.client.write([1, 2, 3].span)
+        try #require(world.run { $0.received.count == 3 })
+        // The first data may share a datagram with the end of the handshake.
+        world.client.write([UInt8](repeating: 7, count: 40).span)
+        try #require(world.run { $0.received.count == 43 })
+        let packet = try #require(world.overheard.last { $0.count > 40 && $0[0] & 0x80 == 0 })
+
+        let answer = asked.consider(
+            packet.span, from: remote, to: local, mustProveAddress: false, at: world.now)
+        guard case .reply(let reply) = answer else {
+            Issue.record("\(address) does not answer")
+            return
+        }
+        world.client.receive(reply.span, at: world.now)
+
+        let isEnded = world.client.state == .ended
+        #expect(isEnded == isReset)
+    }
+
     @Test("Datagrams that nobody takes are dropped once there are many")
     func unreadDatagrams() throws {
         let carrier = try carrier()

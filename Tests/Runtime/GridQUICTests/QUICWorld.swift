@@ -27,6 +27,8 @@ struct QUICWorld {
     /// Longer ones do not get through.
     var maximumPacketByteCount = Int.max
     var mustProveAddress = false
+    /// Where the server listens, if that matters.
+    var serverAddress: SocketAddress?
     var takesDatagrams = true
     /// How far the time at which packets are received is behind the time at which they are sent.
     var receiverLag = Duration.zero
@@ -116,7 +118,9 @@ struct QUICWorld {
             guard let address = NodeAddress("192.0.2.1:1").flatMap(SocketAddress.init(literal:)) else {
                 return
             }
-            switch carrier.consider(bytes.span, from: address, mustProveAddress: mustProveAddress, at: now) {
+            let answer = carrier.consider(
+                bytes.span, from: address, to: serverAddress, mustProveAddress: mustProveAddress, at: now)
+            switch answer {
             case .nothing: return
             case .session(let session): server = session
             case .reply(let reply):

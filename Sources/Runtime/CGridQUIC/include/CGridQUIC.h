@@ -98,11 +98,12 @@ enum {
 };
 
 // Looks at a datagram from `remote`, an address in the form of the operating system. With `must_prove_address` whoever wants to connect has to answer a letter first.
-// The way to him begins with packets of up to `packet_limit`.
+// The way to him begins with packets of up to `packet_limit`. `ends` holds the addresses of both sides; stateless resets are valid only
+// between them.
 int cgrid_quic_consider(
     const cgrid_quic_context *context, const void *datagram, size_t byte_count, const void *remote,
-    size_t remote_byte_count, int must_prove_address, size_t packet_limit, uint64_t now, uint8_t reply[1200], size_t *reply_byte_count,
-    cgrid_quic_session **accepted);
+    size_t remote_byte_count, const void *ends, size_t ends_byte_count, int must_prove_address, size_t packet_limit, uint64_t now,
+    uint8_t reply[1200], size_t *reply_byte_count, cgrid_quic_session **accepted);
 
 // MARK: Sessions
 
