@@ -204,9 +204,11 @@ size_t cgrid_quic_send(
     memcpy(output, session->held, written);
     session->held_count = 0;
     *segment_byte_count = written;
+    // A probe leaves alone, as the operating system may refuse a whole batch for its length.
+    if (written > session->packet_byte_count) return written;
     cgrid_quic_watch_way(session, 0, now);
     if (!written && session->state == CGRID_QUIC_ESTABLISHED && !session->context->protocol) {
-        ngtcp2_ssize count = cgrid_quic_ask_way(session, output, capacity, now);
+        ngtcp2_ssize count = cgrid_quic_ask_way(session, output, capacity, 0, now);
         if (count > 0) {
             ngtcp2_conn_update_pkt_tx_time(session->connection, now);
             return *segment_byte_count = (size_t)count;
@@ -220,6 +222,7 @@ size_t cgrid_quic_send(
             ngtcp2_conn_update_pkt_tx_time(session->connection, now);
             unpaced = 0;
         }
+        size_t unsent_count = session->unsent_count;
         ngtcp2_ssize count = write_packet(session, output + written, session->packet_byte_count, now);
         if (count < 0) {
             cgrid_quic_fail(session, CGRID_TLS_OTHER, ngtcp2_strerror((int)count), 80);
@@ -235,6 +238,14 @@ size_t cgrid_quic_send(
         }
         written += (size_t)count;
         unpaced += (size_t)count;
+        // The library sends lost data first, so a packet with this much new data shows that none is left to travel in a probe.
+        if (unsent_count - session->unsent_count >= MINIMUM_PACKET_BYTE_COUNT / 2) {
+            ngtcp2_ssize probe_count = cgrid_quic_ask_way(session, session->held, capacity, 1, now);
+            if (probe_count > 0) {
+                session->held_count = (size_t)probe_count;
+                break;
+            }
+        }
         if ((size_t)count < *segment_byte_count) break;
     }
     ngtcp2_conn_update_pkt_tx_time(session->connection, now);

@@ -167,7 +167,9 @@ void cgrid_quic_add_protocol_callbacks(ngtcp2_callbacks *callbacks);
 ngtcp2_ssize cgrid_quic_add_protocol_bytes(cgrid_quic_session *session, uint8_t *packet, size_t capacity, uint64_t now);
 
 // Writes a packet that asks whether the way takes longer ones; returns its size, 0 when there is nothing to ask, or an error.
-ngtcp2_ssize cgrid_quic_ask_way(cgrid_quic_session *session, uint8_t *packet, size_t capacity, uint64_t now);
+// `has_repeated_all`: whether the library is known to have no lost data left to send again.
+ngtcp2_ssize cgrid_quic_ask_way(
+    cgrid_quic_session *session, uint8_t *packet, size_t capacity, int has_repeated_all, uint64_t now);
 // What the library reports of that packet.
 int cgrid_quic_way_agreed(ngtcp2_conn *connection, uint64_t number, void *user_data);
 int cgrid_quic_way_refused(ngtcp2_conn *connection, uint64_t number, void *user_data);

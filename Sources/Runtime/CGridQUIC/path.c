@@ -21,7 +21,8 @@ static const size_t lengths[] = {
 // How long a question may stay without any verdict.
 #define QUESTION_TIMEOUT (10 * NGTCP2_SECONDS)
 
-// Whether something of the stream was sent and is neither confirmed nor on its way.
+// Whether something of the stream was sent and is neither confirmed nor on its way. What arrived behind a gap counts, too, so this
+// may hold throughout a transfer with steady loss.
 static int has_lost(const cgrid_quic_session *session) {
     return cgrid_quic_in_flight(session->connection) < session->waiting_count - session->unsent_count;
 }
@@ -42,7 +43,8 @@ static size_t next_length(const cgrid_quic_session *session) {
     return 0;
 }
 
-ngtcp2_ssize cgrid_quic_ask_way(cgrid_quic_session *session, uint8_t *packet, size_t capacity, uint64_t now) {
+ngtcp2_ssize cgrid_quic_ask_way(
+    cgrid_quic_session *session, uint8_t *packet, size_t capacity, int has_repeated_all, uint64_t now) {
     struct search *search = &session->search;
     // The library may find out nothing about a packet of which it has sent everything else again.
     if (now < search->resumes_at || (search->is_under_way && now - search->asked_at < QUESTION_TIMEOUT)) return 0;
@@ -51,7 +53,7 @@ ngtcp2_ssize cgrid_quic_ask_way(cgrid_quic_session *session, uint8_t *packet, si
     if (session->waiting_count < session->packet_byte_count) return 0;
     size_t length = next_length(session);
     // What has to be repeated would travel in this packet.
-    if (!length || capacity < length || has_lost(session)) return 0;
+    if (!length || capacity < length || (!has_repeated_all && has_lost(session))) return 0;
     static uint8_t zeros[MAXIMUM_PACKET_BYTE_COUNT];
     ngtcp2_vec content = {zeros, length - DATAGRAM_OVERHEAD};
     ngtcp2_pkt_info metadata = {0};

@@ -67,12 +67,9 @@ struct QUICSessionTests {
         world.lossPerMille = 20
         try #require(world.run { $0.client.state == .established })
 
-        // A probe waits until no lost data is outstanding, which is certain only at the start of a message.
-        for count in 1...16 {
-            world.client.write([UInt8](repeating: 7, count: 250_000).span)
-            #expect(world.run { $0.received.count == count * 250_000 && $0.client.waitingByteCount == 0 })
-        }
+        world.client.write([UInt8](repeating: 7, count: 4_000_000).span)
 
+        #expect(world.run { $0.received.count == 4_000_000 })
         #expect(world.longestPacketByteCount >= expected)
         #expect(world.datagrams.isEmpty)
     }
