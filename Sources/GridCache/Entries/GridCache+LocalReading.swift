@@ -32,7 +32,8 @@ extension GridCache {
     ///         send(buffer.span.extracting(first: byteCount))
     ///     }
     ///
-    /// It takes no lock. It allocates nothing, except to expand a compressed value.
+    /// It normally takes no lock; <doc:Store> lists the exceptions, such as a transaction on the key's shard.
+    /// It allocates nothing, except to expand a compressed value.
     ///
     /// - Returns: what was copied, or why nothing was; `buffer` is as it was then.
     @inlinable

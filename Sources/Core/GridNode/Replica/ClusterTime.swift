@@ -4,11 +4,15 @@ import Synchronization
 
 /// Keeps a node whose wall clock is behind close to the time of the others; all threads share it.
 ///
-/// Such a node would refuse every timestamp of its peers. So it follows the latest clock whose timestamps the median peer
-/// accepts, and advances that time by its own monotonic clock. It stays half of the permitted offset behind that clock, so nodes
-/// that only follow each other fall back to their own clocks. See <doc:WritesAndReads>.
+/// Such a node would refuse every timestamp of its peers as too far ahead. So it samples their wall clocks,
+/// and follows the latest one that is at most the permitted offset ahead of the median. Between samples it
+/// advances that time by its own monotonic clock. See <doc:WritesAndReads>.
 ///
-/// A node that follows the cluster's time does not notice a suspend shorter than the lag of its own clock.
+/// The node stays half of the permitted offset behind the clock that it follows. Nodes that only follow each
+/// other thus lose that much with each sample, until they are back at their own wall clocks.
+///
+/// The monotonic clock stops during a suspend, and the wall clock counts only once it has overtaken the
+/// followed time. So a node whose wall clock is 10 s behind does not notice a suspend of less than 10 s.
 package final class ClusterTime: Sendable {
     private struct Sample: Sendable {
         let peer: String
@@ -62,8 +66,8 @@ package final class ClusterTime: Sendable {
 
     /// Records the wall clock of one of `peerCount` other live members.
     ///
-    /// `stamped` is the time of this node's latest timestamp. When the node stops following a clock, its time stays close to
-    /// that.
+    /// `stamped` is the time of this node's latest timestamp, which it cannot take back. So a sample never
+    /// sets the node's time back to more than half of the permitted offset before `stamped`.
     func hear(_ wall: WallTime, from peer: String, peerCount: Int, stamped: WallTime, at now: Moment) {
         let instant = Self.milliseconds(of: now.instant)
         samples.withLock { samples in
@@ -71,7 +75,8 @@ package final class ClusterTime: Sendable {
             if samples.count == Self.maximumSampleCount { samples.removeFirst() }
             samples.append(Sample(peer: peer, skew: Int64(wall.milliseconds) - instant, heardAt: now.instant))
             guard samples.count >= min(peerCount, Self.minimumSampleCount) else { return }
-            // This node's clock counts as the earliest.
+            // The median includes this node's own clock, as if it came last in `skews`. Of two middle clocks
+            // the later one counts, unless it leads this node's by more than `maximumDisputedLead`.
             let skews = samples.map(\.skew).sorted(by: >)
             let (half, most) = (skews.count / 2, (skews.count + 1) / 2)
             let limit = Int64((now.wall + Self.maximumDisputedLead).milliseconds) - instant

@@ -4,7 +4,8 @@ import GridVersioning
 package import GridWire
 
 extension KeyVersion {
-    /// The encoded size of a version: its timestamp in 64 bits, a hash of the key in 32, and the upper half of the origin.
+    /// The encoded size of a version: its timestamp in 64 bits, a hash of the key in 32, and the upper 16
+    /// bits of its origin, the ``OriginTag`` of the node that assigned it.
     static let wireByteCount = 14
 }
 
@@ -38,9 +39,10 @@ private enum QuestionTag {
 /// A message of kind 41 has a count, and one answer for each question, in the same order. After its first byte, an answer
 /// continues as follows:
 ///
-///     0 same        nothing
-///     1 different   nothing; it also means that the question has to be asked again
-///     2 too many    nothing
+///     0 same        nothing; the digests are equal
+///     1 different   nothing; the digests differ, or the owner's are not ready. In answer to a request for
+///                   symbols or a page: this message has used up its listings, so ask again
+///     2 too many    nothing; the slot has too many versions for symbols, so compare it in pages
 ///     3 versions    a count, and all versions, of 14 bytes each
 ///     4 symbols     a count, and coded symbols, of 18 bytes each
 ///     5 keys        a count; for each key the byte 0, or 1 and its timestamp (64 bits) and origin (32)

@@ -2,11 +2,12 @@ private import GridCollections
 import GridDeterminism
 private import Synchronization
 
-/// The last commands that took long, with the time for which they waited for other nodes.
+/// The most recent slow commands, for `SLOWLOG`; a duration includes the time spent waiting for other nodes.
 package final class SlowLog: Sendable {
     /// The limits to which a logged command is truncated, as in Redis.
     private static let maximumArgumentCount = 32
     private static let maximumArgumentByteCount = 128
+    /// A request of up to this many bytes is stored as received, and parsed only when the log is read.
     private static let maximumSpellingByteCount = 1_024
 
     struct Entry: Hashable, Sendable {
