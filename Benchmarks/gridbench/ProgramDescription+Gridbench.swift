@@ -171,7 +171,8 @@ extension ProgramDescription {
                 CommandOption("--memory", "MIB", "Memory limit of each node (default: 16,384)."),
             ] + comparison(defaultLoads: "").suffix(4),
             "Measure a join, a leave and a crash on large nodes, beside a slot migration of Valkey 9. Fails if a client "
-                + "sees an error, a p99 above 5 ms or a wait above 100 ms, or if the join takes more CPU than Valkey."
+                + "sees an error, a p99 above 5 ms or a wait above 100 ms (450 ms in the crash), or if the join "
+                + "and its cleanup take more CPU than Valkey."
         ),
         CommandDescription(
             "overload",
