@@ -10,7 +10,7 @@
 //
 // `context` is the first argument of every callback. What `begin` returns belongs to its request, until `complete`.
 static inline struct MHD_Daemon *cgrid_http_start(
-    int listener, unsigned int connection_count, unsigned int connection_count_per_address,
+    int listener, unsigned int connection_count,
     size_t connection_byte_count, void *(*begin)(void *, const char *, struct MHD_Connection *),
     MHD_AccessHandlerCallback receive, MHD_RequestCompletedCallback complete,
     MHD_NotifyConnectionCallback notify, void *context) {
@@ -18,7 +18,6 @@ static inline struct MHD_Daemon *cgrid_http_start(
         MHD_USE_AUTO_INTERNAL_THREAD | MHD_USE_SUSPEND_RESUME, 0, 0, 0, receive, context,
         MHD_OPTION_LISTEN_SOCKET, (MHD_socket)listener,
         MHD_OPTION_CONNECTION_LIMIT, connection_count,
-        MHD_OPTION_PER_IP_CONNECTION_LIMIT, connection_count_per_address,
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, connection_byte_count,
         MHD_OPTION_URI_LOG_CALLBACK, begin, context,
         MHD_OPTION_NOTIFY_COMPLETED, complete, context,

@@ -1,4 +1,5 @@
 import GridCollections
+import GridDeterminism
 import GridIdentity
 import GridRuntime
 import GridTestSupport
@@ -137,6 +138,59 @@ struct HTTPServerTests {
 
             #expect(try await clients[4].response().contains("GET /livez 0"))
             #expect(await clients[0].isClosedSilently())
+        }
+    }
+
+    @Test("More clients of one address than there are places are all served")
+    func manyOfOneAddress() async throws {
+        try await serve { server in
+            let clients = try (0..<100).map { _ in
+                let client = try SocketClient(connectedTo: server.boundAddress)
+                try client.send("PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n1")
+                return client
+            }
+
+            for client in clients { try client.send("2") }
+
+            for client in clients { #expect(try await client.response().contains("PUT /a 2")) }
+        }
+    }
+
+    @Test("Only an address that leaves many connections unused is refused")
+    func unusedConnections() {
+        var limits = HTTPLimits()
+        limits.maximumUnusedCountPerAddress = 2
+        let deadlines = ConnectionDeadlines(limits)
+        // No file has such a descriptor.
+        let first: Int32 = 2_000_000_000
+        let start = SystemClock().monotonic
+        let later = start + .seconds(1)
+
+        for number: Int32 in 0..<3 { #expect(deadlines.admit(first + number, from: "a", at: start)) }
+        #expect(!deadlines.admit(first + 3, from: "a", at: later))
+        #expect(deadlines.admit(first + 4, from: "b", at: later))
+
+        for number: Int32 in 0..<2 {
+            deadlines.grant(.seconds(60), to: first + number, isIdle: false, at: start)
+            deadlines.grant(.seconds(60), to: first + number, isIdle: true, at: start)
+        }
+        #expect(deadlines.admit(first + 5, from: "a", at: later))
+    }
+
+    @Test("A read whose body never ends does not keep a new client out")
+    func unfinishedRead() async throws {
+        var limits = HTTPLimits()
+        limits.maximumConnectionCount = 1
+        limits.transferTimeout = .seconds(3_600)
+        try await serve(limits) { server in
+            let stalled = try SocketClient(connectedTo: server.boundAddress)
+            try stalled.send("GET /livez HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n1")
+
+            let client = try SocketClient(connectedTo: server.boundAddress)
+            try client.send("GET /livez HTTP/1.1\r\nHost: x\r\n\r\n")
+
+            #expect(try await client.response().contains("GET /livez 0"))
+            #expect(await stalled.isClosedSilently())
         }
     }
 

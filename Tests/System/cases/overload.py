@@ -79,14 +79,14 @@ def many_large_transactions(stage: Stage) -> None:
 
 
 def many_large_uploads(stage: Stage) -> None:
-    """The same for 30 clients that put values of 1 MB over HTTP."""
+    """The same for 200 clients that put values of 1 MB over HTTP."""
     node, page = _full_node(stage), stage.dice.randbytes(stage.vary(1_000_000))
 
     def upload(one: int) -> set[int]:
-        return {node.put(f"/v1/keys/{one}-{key}", page) for key in range(20)}
+        return {node.put(f"/v1/keys/{one}-{key}", page) for key in range(4)}
 
-    with ThreadPoolExecutor(30) as pool:
-        statuses = {status for some in pool.map(upload, range(30)) for status in some}
+    with ThreadPoolExecutor(200) as pool:
+        statuses = {status for some in pool.map(upload, range(200)) for status in some}
     stage.report(f"statuses {sorted(statuses)}", holds=statuses == {HTTPStatus.NO_CONTENT})
     _report_memory(stage, node)
 

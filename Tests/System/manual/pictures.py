@@ -16,7 +16,8 @@ from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.node import Node
 
 
-def photograph(url: str, picture: Path, size: str) -> None:
+def photograph(url: str, picture: Path, size: str, page_seconds: int = 8) -> None:
+    """`size` must hold the whole page. The page's timers run for `page_seconds`, faster than real time."""
     with tempfile.TemporaryDirectory() as profile:
         browser = [
             "chromium",
@@ -29,7 +30,7 @@ def photograph(url: str, picture: Path, size: str) -> None:
             "--no-first-run",
             "--hide-scrollbars",
             f"--user-data-dir={profile}",
-            "--virtual-time-budget=8000",
+            f"--virtual-time-budget={page_seconds * 1000}",
         ]
         browser += [f"--window-size={size}", f"--screenshot={picture}", url]
         subprocess.run(browser, check=True, capture_output=True, timeout=120)
@@ -52,7 +53,7 @@ def dashboard(binaries: Path, picture: Path) -> None:
         loads = [pool.submit(load, node, seed, stop) for seed, node in enumerate(cluster.nodes)]
         try:
             stop.wait(20)
-            photograph(f"http://127.0.0.1:{cluster.nodes[0].port('http')}/", picture, "1400,1120")
+            photograph(f"http://127.0.0.1:{cluster.nodes[0].port('http')}/", picture, "1400,1800", 64)
         finally:
             stop.set()
         for each in loads:
@@ -67,7 +68,7 @@ def plan(binaries: Path, picture: Path) -> None:
         subprocess.run(
             [*command, "--html", page.name], cwd=folder, check=True, capture_output=True, timeout=600
         )
-        photograph(page.as_uri(), picture, "960,1610")
+        photograph(page.as_uri(), picture, "960,2600")
 
 
 def main() -> None:

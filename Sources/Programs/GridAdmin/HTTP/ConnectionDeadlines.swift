@@ -13,7 +13,8 @@ import GridRuntime
 /// An inactivity timeout would not be enough: a client that sends one byte each second would hold its connection forever.
 ///
 /// At the connection limit libmicrohttpd stops accepting, and a probe would wait behind idle connections. So the connection that
-/// has been idle longest is then closed early.
+/// has been idle longest is then closed early. That frees each place only once a second, too slowly for a client that keeps
+/// connecting without sending requests, so such a client is refused.
 final class ConnectionDeadlines: Sendable {
     /// A connection that has been idle for less may have a request under way.
     private static let minimumIdleTime = Duration.seconds(1)
@@ -22,29 +23,52 @@ final class ConnectionDeadlines: Sendable {
         var deadlines: [Int32: Instant] = [:]
         /// Since when each connection that waits for a request has done so.
         var idleSince: [Int32: Instant] = [:]
+        /// The client's host for each connection that has not sent a request yet.
+        var unused: [Int32: String] = [:]
         var cutCount: UInt64 = 0
 
         mutating func forget(_ descriptor: Int32) {
             deadlines[descriptor] = nil
             idleSince[descriptor] = nil
+            unused[descriptor] = nil
         }
     }
 
-    private let maximumCount: Int
+    private let limits: HTTPLimits
     private let state = Locked(State())
 
-    init(maximumCount: Int) {
-        self.maximumCount = maximumCount
+    init(_ limits: HTTPLimits) {
+        self.limits = limits
     }
 
     /// Whether no further connection is accepted.
-    var isFull: Bool { state.withLock { $0.deadlines.count >= maximumCount } }
+    var isFull: Bool { state.withLock { $0.deadlines.count >= limits.maximumConnectionCount } }
+
+    /// Gives a new connection the time for its first header; closes it and returns `false` if its host has too many unused ones.
+    @discardableResult
+    func admit(_ descriptor: Int32, from host: String, at now: Instant) -> Bool {
+        let isAdmitted = state.withLock { state in
+            let unusedCount = state.idleSince.count { other, since in
+                since + Self.minimumIdleTime <= now && state.unused[other] == host
+            }
+            guard unusedCount < limits.maximumUnusedCountPerAddress else { return false }
+            state.unused[descriptor] = host
+            return true
+        }
+        if isAdmitted {
+            grant(limits.headerTimeout, to: descriptor, isIdle: true, at: now)
+        } else {
+            shutdown(descriptor, Int32(SHUT_RDWR))
+        }
+        return isAdmitted
+    }
 
     /// Sets the connection's deadline to `time` from now; `isIdle` means that the server is waiting for its next request.
     func grant(_ time: Duration, to descriptor: Int32, isIdle: Bool, at now: Instant) {
         state.withLock { state in
             state.deadlines[descriptor] = now + time
             state.idleSince[descriptor] = isIdle ? now : nil
+            if !isIdle { state.unused[descriptor] = nil }
         }
         makeRoom(at: now)
     }
@@ -83,7 +107,7 @@ final class ConnectionDeadlines: Sendable {
     /// Closes the connection that has been idle longest, if the limit is reached.
     private func makeRoom(at now: Instant) {
         state.withLock { state in
-            guard state.deadlines.count >= maximumCount,
+            guard state.deadlines.count >= limits.maximumConnectionCount,
                 let oldest = state.idleSince.min(by: { $0.value < $1.value }),
                 oldest.value + Self.minimumIdleTime <= now
             else { return }

@@ -4,8 +4,8 @@ package struct HTTPLimits: Hashable, Sendable {
     ///
     /// Their descriptors are among those that the process keeps free beside its Redis clients.
     package var maximumConnectionCount = 64
-    /// Further connections of one address are closed at once.
-    package var maximumConnectionCountPerAddress = 32
+    /// While so many connections of one address have sent no request for a second, its new ones are closed at once.
+    package var maximumUnusedCountPerAddress = 32
     /// The memory of each connection for the request line and the header.
     package var headerByteCount = 64 << 10
     /// The longest body of a request.

@@ -33,7 +33,7 @@ private import Synchronization
         listener = try TCPListener(binding: address)
         boundAddress = listener.boundAddress
         self.limits = limits
-        deadlines = ConnectionDeadlines(maximumCount: limits.maximumConnectionCount)
+        deadlines = ConnectionDeadlines(limits)
     }
 
     /// How many connections were closed because they were too slow.
@@ -101,9 +101,7 @@ private import Synchronization
         guard let descriptor = listener.takeDescriptor() else { throw .closed }
         let context = unsafe Unmanaged.passRetained(service)
         let daemon = unsafe cgrid_http_start(
-            descriptor, UInt32(limits.maximumConnectionCount),
-            UInt32(limits.maximumConnectionCountPerAddress),
-            limits.headerByteCount,
+            descriptor, UInt32(limits.maximumConnectionCount), limits.headerByteCount,
             { context, target, connection in unsafe Service.from(context).begin(target, connection) },
             { context, connection, _, method, _, bytes, byteCount, reception in
                 unsafe Service.from(context).receive(
@@ -156,7 +154,8 @@ private final class Service: Sendable {
     func notice(_ notification: MHD_ConnectionNotificationCode, of connection: OpaquePointer?) {
         let descriptor = unsafe cgrid_http_descriptor(connection)
         if notification == .CONNECTION_NOTIFY_STARTED {
-            grant(limits.headerTimeout, to: descriptor, isIdle: true)
+            let host = SocketAddress(remoteEndOf: descriptor)?.nodeAddress?.host ?? ""
+            deadlines.admit(descriptor, from: host, at: SystemClock().monotonic)
         } else {
             deadlines.remove(descriptor)
         }
@@ -183,11 +182,15 @@ private final class Service: Sendable {
             unsafe hold(part, for: reception)
             return .YES
         }
-        grant(limits.transferTimeout, to: unsafe cgrid_http_descriptor(connection), isIdle: false)
+        let isComplete = reception.hasHeader
+        if !isComplete { unsafe reception.readHeader(method: String(cString: method)) }
+        // Some reads need no token, so a body that trails one must not get the time of an upload.
+        if isComplete || !reception.request.isRead {
+            grant(limits.transferTimeout, to: unsafe cgrid_http_descriptor(connection), isIdle: false)
+        }
         // At the connection limit, close this connection after the response, so that a waiting client can be accepted.
         reception.endsConnection = deadlines.isFull
-        if !reception.hasHeader {
-            unsafe reception.readHeader(method: String(cString: method))
+        if !isComplete {
             // An answer at this point ends the connection, so that the body need not be read.
             let request = reception.request
             reception.refusal = refusal(request) ?? limits.refusal(of: request)

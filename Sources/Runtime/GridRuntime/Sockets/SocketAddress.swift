@@ -68,7 +68,7 @@ package struct SocketAddress: Sendable {
     }
 
     /// The address of the peer of a connected socket; `nil` when it is gone already.
-    init?(remoteEndOf descriptor: Int32) {
+    package init?(remoteEndOf descriptor: Int32) {
         unsafe self.init(filledBy: { unsafe getpeername(descriptor, $0, &$1) })
     }
 
