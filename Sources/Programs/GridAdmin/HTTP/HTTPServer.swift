@@ -178,6 +178,8 @@ private final class Service: Sendable {
         }
         if unsafe byteCount.pointee > 0 {
             let part = unsafe UnsafeRawBufferPointer(start: bytes, count: byteCount.pointee)
+            // The library keeps a part that is not taken, and offers it again when the upload is resumed.
+            if queuesUpload(of: reception, beforePartOf: part.count) { return .YES }
             unsafe byteCount.pointee = 0
             unsafe hold(part, for: reception)
             return .YES
@@ -219,24 +221,23 @@ private final class Service: Sendable {
             refuse(reception, .tooLarge(maximumByteCount: limits.maximumBodyByteCount))
         } else if held > limits.maximumHeldByteCount {
             refuse(reception, .text(.serviceUnavailable, "too many uploads in progress; try again"))
-        } else if reception.request.body.count >= BufferBudget.smallByteCount {
-            pace(reception)
+        } else if let upload = reception.upload {
+            uploads.noteProgress(of: upload, byteCount: reception.request.body.count, isComplete: false)
         }
     }
 
-    /// Counts a large body against the buffer budget, and suspends the upload until it is its turn to be read.
-    private func pace(_ reception: Reception) {
-        let byteCount = reception.request.body.count
-        if let upload = reception.upload {
-            return uploads.noteProgress(of: upload, byteCount: byteCount, isComplete: false)
-        }
-        let announcedByteCount = reception.request.announcedByteCount
-        guard byteCount != announcedByteCount else { return }
-        let upload = UploadTurns.Upload(announcedByteCount: announcedByteCount)
+    /// Suspends an upload until it is its turn to be read, if the next part makes its body large; returns whether it has.
+    private func queuesUpload(of reception: Reception, beforePartOf partByteCount: Int) -> Bool {
+        let byteCount = reception.request.body.count + partByteCount
+        guard reception.upload == nil, reception.refusal == nil, byteCount >= BufferBudget.smallByteCount,
+            byteCount != reception.request.announcedByteCount
+        else { return false }
+        let upload = UploadTurns.Upload(announcedByteCount: reception.request.announcedByteCount)
         reception.upload = upload
         uploads.awaitTurn(for: upload, byteCount: byteCount, suspend: reception.suspend) {
             reception.resume()
         }
+        return true
     }
 
     private func refuse(_ reception: Reception, _ response: HTTPResponse) {
