@@ -29,8 +29,8 @@ def _full_node(stage: Stage) -> Node:
     return stage.cluster(3, flags).nodes[0]
 
 
-def _report_memory(stage: Stage, node: Node, reply_bytes: int = 0) -> None:
-    peak, allowed = node.peak_resident_bytes() / MEBIBYTE, 1.1 * MEMORY_LIMIT + 48 + reply_bytes / MEBIBYTE
+def _report_memory(stage: Stage, node: Node, value_bytes: int = 0) -> None:
+    peak, allowed = node.peak_resident_bytes() / MEBIBYTE, 1.1 * MEMORY_LIMIT + 48 + value_bytes / MEBIBYTE
     stage.report(f"{peak:.0f} MiB resident at most, of {allowed:.0f}", holds=peak <= allowed)
 
 
@@ -79,16 +79,19 @@ def many_large_transactions(stage: Stage) -> None:
 
 
 def many_large_uploads(stage: Stage) -> None:
-    """The same for 200 clients that put values of 1 MB over HTTP."""
+    """The same for 30 clients that put values of 1 MB over HTTP, and for more than the port has connections."""
     node, page = _full_node(stage), stage.dice.randbytes(stage.vary(1_000_000))
 
-    def upload(one: int) -> set[int]:
-        return {node.put(f"/v1/keys/{one}-{key}", page) for key in range(4)}
+    def upload(client_count: int) -> None:
+        with ThreadPoolExecutor(client_count) as pool:
+            statuses = set(pool.map(lambda key: node.put(f"/v1/keys/{client_count}-{key}", page), range(600)))
+        stage.report(f"{client_count} clients: {sorted(statuses)}", holds=statuses == {HTTPStatus.NO_CONTENT})
 
-    with ThreadPoolExecutor(200) as pool:
-        statuses = {status for some in pool.map(upload, range(200)) for status in some}
-    stage.report(f"statuses {sorted(statuses)}", holds=statuses == {HTTPStatus.NO_CONTENT})
+    upload(30)
     _report_memory(stage, node)
+    upload(200)
+    # The manual allows twelve times the largest value, and a value for each client besides.
+    _report_memory(stage, node, 12 * len(page))
 
 
 def many_large_readers(stage: Stage) -> None:
