@@ -79,7 +79,7 @@ def many_large_transactions(stage: Stage) -> None:
 
 
 def many_large_uploads(stage: Stage) -> None:
-    """The same for 30 clients that put values of 1 MB over HTTP, and for more than the port has connections."""
+    """The same for 30 clients that put values of 1 MB over HTTP, and for 200, of which most must wait."""
     node, page = _full_node(stage), stage.dice.randbytes(stage.vary(1_000_000))
 
     def upload(client_count: int) -> None:
