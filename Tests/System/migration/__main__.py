@@ -118,13 +118,15 @@ def check_payloads(stage: Stage) -> str:
     with server(stage.program) as source, server(stage.program) as back:
         fill(source)
         expected, theirs, ours = contents(source.resp()), source.resp(), stage.resp()
-        for sender, receiver in (theirs, ours), (ours, back.resp()):
+        # A hash with expiring fields is dumped in the format of Redis 7.4, which Valkey must refuse and not misread.
+        foreign = {b"fields:large", b"fields:small"} if "valkey" in stage.program.name else set()
+        refusal = ErrorReply("ERR DUMP payload version or checksum are wrong")
+        for sender, receiver, refused in (theirs, ours, set()), (ours, back.resp(), foreign):
             for key in expected:
                 payload, expiry = sender.call("DUMP", key), max(0, sender.number("PEXPIRETIME", key))
-                receiver.expect(
-                    "OK", "RESTORE", key, expiry, payload if isinstance(payload, bytes) else b"", "ABSTTL"
-                )
-            require_same(expected, contents(receiver))
+                command = "RESTORE", key, expiry, payload if isinstance(payload, bytes) else b"", "ABSTTL"
+                receiver.expect(refusal if key in refused else "OK", *command)
+            require_same({key: expected[key] for key in expected.keys() - refused}, contents(receiver))
         port = stage.cluster.nodes[0].port("resp")
         theirs.expect("OK", "MIGRATE", "127.0.0.1", port, "", 3, 60_000, "KEYS", *expected)
         timeless: list[samples.Contents] = [
