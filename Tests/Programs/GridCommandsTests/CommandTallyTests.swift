@@ -172,6 +172,24 @@ struct CommandTallyTests {
         #expect(harness.command("SLOWLOG LEN") == ":3\r\n")
     }
 
+    @Test("SLOWLOG keeps 32 arguments of a large command, and 128 bytes of each")
+    func slowLargeCommand() throws {
+        let ticker = Ticker()
+        let tally = CommandTally(for: .redis) {
+            ticker.goOn(20_000_000)
+            return ticker.read()
+        }
+        let harness = SessionHarness(tally: tally)
+        harness.replica = try makeLoneReplica()
+        let value = String(repeating: "v", count: 2_000)
+
+        harness.command("MSET " + (10..<30).map { "k\($0) \(value)" }.joined(separator: " "))
+
+        let pairs = (10..<25).map { "$3\r\nk\($0)\r\n$128\r\n\(value.prefix(128))\r\n" }
+        let expected = "*32\r\n$4\r\nMSET\r\n" + pairs.joined() + "$3\r\nk25\r\n"
+        #expect(harness.command("SLOWLOG GET 1").contains(expected))
+    }
+
     @Test("The time in which a command waits belongs to it")
     func waiting() {
         let ticker = Ticker()

@@ -21,7 +21,7 @@ package final class SlowLog: Sendable {
         var arguments: [[UInt8]] {
             switch request {
             case .arguments(let arguments): arguments
-            case .spelling(let bytes): SlowLog.arguments(spelled: bytes.span, limits: RESPLimits())
+            case .spelling(let bytes): SlowLog.arguments(spelled: bytes.span)
             }
         }
     }
@@ -76,11 +76,10 @@ package final class SlowLog: Sendable {
 
     /// Logs a keyed command, given as the bytes received, if `duration` reaches the threshold.
     func note(spelled bytes: Span<UInt8>, of client: borrowing ClientState, lasting duration: Duration) {
-        let limits = client.configuration.limits
         _ = note(of: client, lasting: duration) {
             bytes.count <= Self.maximumSpellingByteCount
                 ? .spelling([UInt8](copying: bytes))
-                : .arguments(Self.arguments(spelled: bytes, limits: limits))
+                : .arguments(Self.arguments(spelled: bytes))
         }
     }
 
@@ -104,15 +103,31 @@ package final class SlowLog: Sendable {
 
     private static func arguments(of request: RESPRequest) -> [[UInt8]] {
         (0..<min(request.count, maximumArgumentCount)).map {
-            Array(request.publicBytes(at: $0).prefix(maximumArgumentByteCount))
+            request.publicBytes(at: $0, upTo: maximumArgumentByteCount)
         }
     }
 
-    private static func arguments(spelled bytes: Span<UInt8>, limits: RESPLimits) -> [[UInt8]] {
-        var parser = RESPParser(limits: limits)
-        parser.receive(bytes)
-        // Parsing cannot fail, because these bytes were parsed before.
-        return (try? parser.nextRequest()) == true ? arguments(of: parser.request) : []
+    /// Reads an array of bulk strings that was parsed before; ``RESPParser`` would copy all of it, which may be megabytes.
+    private static func arguments(spelled bytes: Span<UInt8>) -> [[UInt8]] {
+        var (kept, position) = ([[UInt8]](), 0)
+        guard let count = length(in: bytes, at: &position) else { return [] }
+        while kept.count < min(count, maximumArgumentCount), let byteCount = length(in: bytes, at: &position)
+        {
+            let rest = bytes.extracting(droppingFirst: position)
+            kept.append([UInt8](copying: rest.extracting(first: min(byteCount, maximumArgumentByteCount))))
+            position += byteCount + 2
+        }
+        return arguments(of: RESPRequest(arguments: kept))
+    }
+
+    /// Reads a line such as `*3` or `$5`, and advances `position` past it.
+    private static func length(in bytes: Span<UInt8>, at position: inout Int) -> Int? {
+        let start = position + 1
+        var end = start
+        while end < bytes.count, bytes[end] != UInt8(ascii: "\r") { end += 1 }
+        guard end < bytes.count else { return nil }
+        position = end + 2
+        return Int64(decimal: bytes.extracting(start..<end)).flatMap { $0 < 0 ? nil : Int($0) }
     }
 
     /// What is remembered, the latest first.

@@ -1,7 +1,10 @@
+private import GridCollections
+
 extension RESPRequest {
     /// The bytes of one argument as others may see them: without passwords.
-    func publicBytes(at index: Int) -> [UInt8] {
-        isPassword(at: index) ? Array("(redacted)".utf8) : bytes(at: index)
+    func publicBytes(at index: Int, upTo byteCount: Int = .max) -> [UInt8] {
+        if isPassword(at: index) { return Array("(redacted)".utf8) }
+        return [UInt8](copying: span(at: index).extracting(first: byteCount))
     }
 
     /// Whether the argument is a credential: it follows the `AUTH` command, or the `AUTH` in `HELLO 3 AUTH name password`.
