@@ -2,7 +2,7 @@
 struct MemoryShelves: ~Copyable {
     /// From this size on a block has a whole page of the system in it.
     private static let smallestReturnedByteCount = 8_192
-    private static let toleratedByteCount = 2 << 20
+    private static let toleratedByteCount = 1 << 20
 
     private(set) var regions: [MemoryRegion] = []
     /// The free blocks that may still be backed by physical memory; they are used first.
@@ -16,7 +16,7 @@ struct MemoryShelves: ~Copyable {
 
     /// Whether idle blocks make the pool larger than it ever had to be: they are too small for what is asked for now.
     var hasSurplus: Bool {
-        takenByteCount + idleByteCount > peakByteCount + peakByteCount / 64 + Self.toleratedByteCount
+        takenByteCount + idleByteCount > peakByteCount + peakByteCount / 256 + Self.toleratedByteCount
     }
 
     /// Takes a block of `byteCount` bytes, and puts the remainder of a larger one back on its free list.
