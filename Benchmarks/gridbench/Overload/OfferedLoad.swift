@@ -49,6 +49,8 @@ struct OfferedLoad {
         offsets = requests.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1.count) }
     }
 
+    var requestCount: Int { offsets.count - 1 }
+
     /// Connects clients to the ports in turn, has each offer `rate` requests per second, and waits for the last replies.
     ///
     /// `onEnd` is called when the last request has been sent.

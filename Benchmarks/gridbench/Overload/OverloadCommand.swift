@@ -21,6 +21,7 @@ struct OverloadCommand {
     private static let factors = [0.5, 1, 2, 5, 10]
     /// So many clients together offer the capacity; a larger load comes from more of them.
     private static let clientCount = 24
+    private static let fillTime = Duration.seconds(8)
     private static let recoveryTime = Duration.seconds(2)
     private static let calmTime = Duration.seconds(2)
 
@@ -84,10 +85,8 @@ struct OverloadCommand {
     )
         throws(CommandProblem) -> [Bursts]
     {
-        // The first run fills the memory. Its goodput is close enough to size the queues of those that find the capacity.
-        var capacity = try load.run(
-            clientCount: Self.clientCount, to: ports, rate: firstRate, for: .seconds(8)
-        ).goodput
+        // The goodput of the fill is close enough to size the queues of the runs that find the capacity.
+        var capacity = try fill(through: ports, with: &load)
         let quota =
             quotaPercentage < 100
             ? ProcessorQuota(percentage: quotaPercentage, for: group.processIdentifiers) : nil
@@ -119,6 +118,22 @@ struct OverloadCommand {
                     Self.median(bursts.during).rounded(to: 1), Self.median(bursts.after).rounded(to: 1)))
         }
         return all
+    }
+
+    /// Sends all requests three times over, so that the servers evict before the first burst; returns the latest goodput.
+    ///
+    /// Servers that still have room are faster, and would set a peak that no later burst could reach.
+    private func fill(through ports: [UInt16], with load: inout OfferedLoad) throws(CommandProblem) -> Double
+    {
+        var missingCount = 3 * Double(load.requestCount)
+        for _ in 0..<1_000 {
+            let goodput = try load.run(
+                clientCount: Self.clientCount, to: ports, rate: firstRate, for: Self.fillTime
+            ).goodput
+            missingCount -= goodput * Self.fillTime.inSeconds
+            if missingCount <= 0 { return goodput }
+        }
+        throw CommandProblem(message: "the servers are too slow to be filled")
     }
 
     /// Offers one burst, and then half the capacity.
