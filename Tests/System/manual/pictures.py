@@ -68,7 +68,7 @@ def plan(binaries: Path, picture: Path) -> None:
         subprocess.run(
             [*command, "--html", page.name], cwd=folder, check=True, capture_output=True, timeout=600
         )
-        photograph(page.as_uri(), picture, "960,2600")
+        photograph(page.as_uri(), picture, "960,2700")
 
 
 def main() -> None:
