@@ -118,7 +118,7 @@ def check_payloads(stage: Stage) -> str:
     with server(stage.program) as source, server(stage.program) as back:
         fill(source)
         expected, theirs, ours = contents(source.resp()), source.resp(), stage.resp()
-        # A hash with expiring fields is dumped in the format of Redis 7.4, which Valkey must refuse and not misread.
+        # Hashes with expiring fields are dumped as by Redis 7.4; Valkey must refuse them, not misread them.
         foreign = {b"fields:large", b"fields:small"} if "valkey" in stage.program.name else set()
         refusal = ErrorReply("ERR DUMP payload version or checksum are wrong")
         for sender, receiver, refused in (theirs, ours, set()), (ours, back.resp(), foreign):
