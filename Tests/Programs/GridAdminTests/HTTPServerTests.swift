@@ -177,8 +177,8 @@ struct HTTPServerTests {
         #expect(deadlines.admit(first + 5, from: "a", at: later))
     }
 
-    @Test("A read whose body never ends does not keep a new client out")
-    func unfinishedRead() async throws {
+    @Test("A probe whose body never ends does not keep a new client out")
+    func unfinishedProbe() async throws {
         var limits = HTTPLimits()
         limits.maximumConnectionCount = 1
         limits.transferTimeout = .seconds(3_600)

@@ -40,8 +40,6 @@ package struct HTTPRequest: Hashable, Sendable {
         self.body = body
     }
 
-    var isRead: Bool { method == "GET" || method == "HEAD" }
-
     /// The value of `Content-Length`; 0 if it is missing or not a number.
     var announcedByteCount: Int { fields[.contentLength].flatMap { Int($0) } ?? 0 }
 

@@ -186,8 +186,8 @@ private final class Service: Sendable {
         }
         let isComplete = reception.hasHeader
         if !isComplete { unsafe reception.readHeader(method: String(cString: method)) }
-        // Some reads need no token, so a body that trails one must not get the time of an upload.
-        if isComplete || !reception.request.isRead {
+        // A body for a path that needs no token does not get the time of an upload, or anybody could hold all connections.
+        if isComplete || !AccessPolicy.openPaths.contains(reception.request.path) {
             grant(limits.transferTimeout, to: unsafe cgrid_http_descriptor(connection), isIdle: false)
         }
         // At the connection limit, close this connection after the response, so that a waiting client can be accepted.

@@ -1,6 +1,6 @@
 /// Decides which requests the HTTP port accepts.
 package struct AccessPolicy: Sendable {
-    /// The paths that can be read without a token: the probes, and the dashboard page that prompts for the token; none of them reveals entries.
+    /// The paths that need no token: the probes, and the dashboard page that prompts for the token; none of them reveals entries.
     static let openPaths: Set<Substring> = ["/", "/livez", "/readyz"]
 
     /// The bearer token that clients must send; `nil` when no token is required.
@@ -19,7 +19,7 @@ package struct AccessPolicy: Sendable {
 
     /// The error response for a request that is not allowed; `nil` if it is allowed.
     func refusal(of request: HTTPRequest) -> HTTPResponse? {
-        if request.isRead, Self.openPaths.contains(request.path) { return nil }
+        guard !Self.openPaths.contains(request.path) else { return nil }
         guard let token else { return refusalOfForeignName(request) }
         let shown = request.fields[.authorization].map { Array($0.utf8) } ?? []
         guard Self.areEqual(shown, Array("Bearer ".utf8) + token) else {
