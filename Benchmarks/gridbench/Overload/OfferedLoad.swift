@@ -61,7 +61,7 @@ struct OfferedLoad {
         for index in 0..<clientCount {
             clients.append(
                 try Client(
-                    port: ports[index % ports.count], firstRequest: random.next(below: offsets.count - 1)))
+                    port: ports[index % ports.count], firstRequest: random.next(below: requestCount)))
         }
         let (start, depth) = (ContinuousClock.now, max(2, Int(rate * Self.queueSeconds)))
         var (result, replyCount) = (Result(), 0)
@@ -91,10 +91,10 @@ struct OfferedLoad {
 
     private func begin(_ count: Int, at client: Client) {
         if client.unsent.isEmpty {
-            client.next %= offsets.count - 1
+            client.next %= requestCount
             client.unsent = offsets[client.next]..<offsets[client.next]
         }
-        let end = min(client.next + count, offsets.count - 1)
+        let end = min(client.next + count, requestCount)
         client.openCount += end - client.next
         (client.next, client.unsent) = (end, client.unsent.lowerBound..<offsets[end])
     }
