@@ -402,6 +402,24 @@ struct DataPlaneWriteTests {
         #expect(cluster.leftovers == [0, 0, 0])
     }
 
+    @Test("An owner waits for the only member that knows the key while that stalls", arguments: [0, 1])
+    func unsettledStall(entryNode: Int) {
+        let cluster = PlaneCluster(isSynced: false)
+        let key = cluster.key(ownedBy: [0, 1])
+        cluster.warmUp()
+        cluster.plant("old", key, at: 2)
+        cluster.wire.stations[2].isDeaf = true
+
+        let operation = cluster.begin(.update(ifAbsent("new", key), concern: .one), at: entryNode)
+        cluster.wire.advance(by: .milliseconds(700))
+        cluster.wire.undeafen(2)
+        cluster.wire.advance(by: .milliseconds(200))
+
+        #expect(cluster.answer(to: operation, at: entryNode) == skipped)
+        #expect(cluster.held(key, at: 0) == "old")
+        #expect(cluster.leftovers == [0, 0, 0])
+    }
+
     @Test("An owner that cannot learn of the present entry does not decide")
     func unsettledUnreachable() {
         let cluster = PlaneCluster(isSynced: false)

@@ -342,6 +342,11 @@ struct ReplicaQuery: ~Copyable {
             // The others close their connections to a member that has announced its departure.
             if replica.primaryState.hasResigned { return .retry(forwarded, after: .notPrimary) }
             if replica.completeness.haveLeft(missed) { return .retry(forwarded, after: .again) }
+            // A silent member may only have stalled, and nobody can stand in for it, so ask again for as long as there is time.
+            let mayAnswer = poll.round.missed.contains { rpc.isSilent(ownership.addresses[Int($0)], at: now) }
+            if mayAnswer, now.instant + configuration.probeDelay < forwarded.endsAt {
+                return .retry(forwarded, after: .again)
+            }
             // If an owner does not answer, the request fails instead of treating the key as missing.
             let failure = OperationFailure.ownersUnreachable(answered: 0, required: 1, unreachable: missed)
             return .answer(forwarded, .decided(.failed(failure)))
