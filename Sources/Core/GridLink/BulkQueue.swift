@@ -20,16 +20,14 @@ struct BulkQueue: Sendable {
 
     var isEmpty: Bool { byteCount == 0 }
 
-    /// Moves the last frame of `output`, which begins at `start`, into the queue if it is large or has to follow queued ones.
-    mutating func divert(from output: inout WireWriter, at start: Int, window: Int) {
-        guard !isEmpty || output.count - start > Self.maximumWholeByteCount else { return }
+    /// Moves the last frame of `output`, which has `frameByteCount` bytes, into the queue if it is large or has to follow others.
+    mutating func divert(from output: inout LinkOutput, frameByteCount: Int, window: Int) {
+        guard !isEmpty || frameByteCount > Self.maximumWholeByteCount else { return }
         if isEmpty { credit = 0 }
         // The peer does not acknowledge less than a full fragment.
         self.window = max(window, Self.fragmentByteCount)
-        let bytes = output.takeBytes()
-        output.writeBytes(bytes.span.extracting(first: start))
-        frames.append(bytes[start...])
-        byteCount += bytes.count - start
+        frames.append(output.takeLastFrame(byteCount: frameByteCount))
+        byteCount += frameByteCount
     }
 
     /// Allows one more byte for each byte of other traffic, in either direction.
@@ -44,8 +42,8 @@ struct BulkQueue: Sendable {
     }
 
     /// Appends as many fragments as may be sent now to the other messages in `output`.
-    mutating func writeFragments(into output: inout WireWriter) {
-        noteOtherTraffic(byteCount: output.count)
+    mutating func writeFragments(into output: inout LinkOutput) {
+        noteOtherTraffic(byteCount: output.byteCount)
         while let fragment = frames.first?.prefix(Self.fragmentByteCount) {
             if unacknowledgedByteCount >= window {
                 guard credit >= fragment.count else { return }

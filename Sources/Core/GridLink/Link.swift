@@ -49,7 +49,7 @@ struct Link: Sendable {
     var fragments = FragmentReceiver()
     var bulk = BulkQueue()
     /// What was sent since the last flush.
-    var output = WireWriter()
+    var output = LinkOutput()
     /// Whether the next flush writes `output`.
     var isDue = false
     /// How many bytes were flushed that have not left the driver.
@@ -137,7 +137,7 @@ struct Link: Sendable {
     }
 
     /// How many bytes have not left this node yet, without those in the bulk queue.
-    var waitingByteCount: Int { output.count + unsentByteCount }
+    var waitingByteCount: Int { output.byteCount + unsentByteCount }
 }
 
 extension LinkID {

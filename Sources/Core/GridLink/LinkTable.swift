@@ -130,10 +130,9 @@ package struct LinkTable: ~Copyable, Sendable {
         let result = links.update(id.key) { link -> Result in
             guard link.waitingByteCount < link.limit(of: purpose, configuration) else { return .refused }
             let becameDue = purpose != .delayedAnswer && !exchange(&link.isDue, with: true)
-            let start = link.output.count
-            link.output.writeFrame(kind: kind, payload)
+            let byteCount = link.output.writeFrame(kind: kind, payload)
             if case .bulk(let window) = purpose, link.capabilities.intersection(own).contains(.fragments) {
-                link.bulk.divert(from: &link.output, at: start, window: window)
+                link.bulk.divert(from: &link.output, frameByteCount: byteCount, window: window)
             }
             if let now { link.noteMessage(at: now) }
             return .taken(becameDue: becameDue, needsWatching: now != nil && !link.isWatched)
@@ -160,21 +159,22 @@ package struct LinkTable: ~Copyable, Sendable {
     package mutating func withdrawMessages(on link: LinkID) -> Bool {
         links.update(link.key) { link in
             guard !link.phase.isEstablished else { return false }
-            link.output = WireWriter()
+            link.output = LinkOutput()
             return true
         } ?? false
     }
 
-    /// Turns what was sent since the last call into writes, one per connection.
+    /// Turns what was sent since the last call into writes, as a rule one per connection.
     package mutating func flush(into effects: inout [LinkEffect]) {
         guard !unflushed.isEmpty else { return }
-        for link in unflushed {
-            let bytes = links.update(link.key) { link in
+        for id in unflushed {
+            _ = links.update(id.key) { link in
                 link.isDue = false
                 if !link.bulk.isEmpty { link.bulk.writeFragments(into: &link.output) }
-                return link.phase.isEstablished && link.output.count > 0 ? link.output.lendBytes() : []
+                guard link.phase.isEstablished else { return }
+                link.unsentByteCount += link.output.byteCount
+                link.output.flush { effects.append(.write(id, $0)) }
             }
-            if let bytes, !bytes.isEmpty { write(bytes, on: link, into: &effects) }
         }
         unflushed.removeAll(keepingCapacity: true)
     }
@@ -433,7 +433,7 @@ package struct LinkTable: ~Copyable, Sendable {
             guard case .greeting = link.phase else { return false }
             link.phase = .established(hello.identity.node)
             link.capabilities = hello.identity.capabilities
-            link.unansweredSince = link.output.count == 0 ? nil : now
+            link.unansweredSince = link.output.byteCount == 0 ? nil : now
             return true
         }
         guard isExpected == true, let address = address(of: link) else { throw .malformedHello }

@@ -51,10 +51,7 @@ package struct ByteBuffer: Sendable {
 
     package mutating func append(copying bytes: Span<UInt8>) {
         guard bytes.count <= max(Self.maximumRoomByteCount, storage.count &- count) else {
-            // Large input is appended directly, because making room first would write the memory twice.
-            storage.removeLast(storage.count - count)
-            storage.append(copying: bytes)
-            return count = storage.count
+            return append(large: bytes)
         }
         // Safe because neither pointer escapes, and `append` has made room for the bytes.
         unsafe append(upTo: bytes.count) { room in
@@ -65,6 +62,18 @@ package struct ByteBuffer: Sendable {
                 return source.count
             }
         }
+    }
+
+    /// Appends without initialising room first, which would write the memory twice.
+    @inline(never)
+    private mutating func append(large bytes: Span<UInt8>) {
+        storage.removeLast(storage.count - count)
+        if count + bytes.count > storage.capacity {
+            // Without spare capacity, the next field would double the storage and copy the bytes again.
+            storage.reserveCapacity(max(2 * storage.capacity, count + bytes.count + bytes.count / 64))
+        }
+        storage.append(copying: bytes)
+        count = storage.count
     }
 
     /// Appends a number in base 128, least significant group first (LEB128): one byte below 128, ten at most.

@@ -58,6 +58,24 @@ struct OutputLimitTests {
         #expect(endpoint.send(large, to: 2, at: 1) == link)
     }
 
+    @Test("Large messages are written in order, each from a buffer of about its own size")
+    func largeMessages() throws {
+        let endpoint = Endpoint { _ in }
+        let link = endpoint.accept(from: 2, at: 0)
+        endpoint.table.outputLeft(link, byteCount: endpoint.written(to: link))
+        let lengths = [10, 900_000, 800_000, 20, 700_000, 30]
+
+        for length in lengths { _ = endpoint.send(String(repeating: "x", count: length), to: 2, at: 0) }
+        let waitingByteCount = endpoint.table.waitingByteCount(of: link)
+        let effects = endpoint.takeEffects()
+
+        let writes = effects.compactMap { if case .write(link, let bytes) = $0 { bytes } else { nil } }
+        #expect(writes.map { $0.capacity / 100_000 } == [9, 8, 7, 0])
+        #expect(writes.joined().count == waitingByteCount)
+        #expect(endpoint.table.waitingByteCount(of: link) == waitingByteCount)
+        #expect(frames(writtenTo: link, in: effects).map(\.payload.count) == lengths)
+    }
+
     @Test("Answers have a limit of their own, and a peer that only asks for signs of life has one, too")
     func answers() throws {
         let endpoint = Endpoint {
