@@ -108,26 +108,19 @@ package final class SlowLog: Sendable {
     }
 
     /// Reads an array of bulk strings that was parsed before; ``RESPParser`` would copy all of it, which may be megabytes.
+    ///
+    /// Nothing is redacted, because no keyed command takes a password.
     private static func arguments(spelled bytes: Span<UInt8>) -> [[UInt8]] {
-        var (kept, position) = ([[UInt8]](), 0)
-        guard let count = length(in: bytes, at: &position) else { return [] }
-        while kept.count < min(count, maximumArgumentCount), let byteCount = length(in: bytes, at: &position)
+        guard case .number(let count, var position) = NumberLine.read(in: bytes, from: 1) else { return [] }
+        var kept: [[UInt8]] = []
+        while kept.count < min(count, maximumArgumentCount),
+            case .number(let byteCount, let start) = NumberLine.read(in: bytes, from: position + 1)
         {
-            let rest = bytes.extracting(droppingFirst: position)
+            let rest = bytes.extracting(droppingFirst: start)
             kept.append([UInt8](copying: rest.extracting(first: min(byteCount, maximumArgumentByteCount))))
-            position += byteCount + 2
+            position = start + byteCount + 2
         }
-        return arguments(of: RESPRequest(arguments: kept))
-    }
-
-    /// Reads a line such as `*3` or `$5`, and advances `position` past it.
-    private static func length(in bytes: Span<UInt8>, at position: inout Int) -> Int? {
-        let start = position + 1
-        var end = start
-        while end < bytes.count, bytes[end] != UInt8(ascii: "\r") { end += 1 }
-        guard end < bytes.count else { return nil }
-        position = end + 2
-        return Int64(decimal: bytes.extracting(start..<end)).flatMap { $0 < 0 ? nil : Int($0) }
+        return kept
     }
 
     /// What is remembered, the latest first.

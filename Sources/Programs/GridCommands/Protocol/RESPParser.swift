@@ -198,7 +198,7 @@ package struct RESPParser: Sendable {
     }
 
     private mutating func readArgumentCount() throws(RESPProtocolError) -> Bool {
-        let number = Self.number(in: request.buffer.span, from: position + 1)
+        let number = NumberLine.read(in: request.buffer.span, from: position + 1)
         guard let (count, end) = try number.value(orThrow: .invalidMultibulkLength) else { return false }
         guard count <= limits.maximumArgumentCount else {
             throw limits == .beforeAuthentication ? .unauthenticatedMultibulkLength : .invalidMultibulkLength
@@ -254,7 +254,7 @@ package struct RESPParser: Sendable {
         guard position < request.buffer.count else { return nil }
         let marker = request.buffer[position]
         guard marker == UInt8(ascii: "$") else { throw .expectedBulk(got: marker) }
-        let number = Self.number(in: request.buffer.span, from: position + 1)
+        let number = NumberLine.read(in: request.buffer.span, from: position + 1)
         guard let (byteCount, end) = try number.value(orThrow: .invalidBulkLength) else { return nil }
         guard byteCount >= 0 else { throw .invalidBulkLength }
         guard byteCount <= limits.maximumBulkByteCount else {
@@ -281,34 +281,6 @@ package struct RESPParser: Sendable {
         dialect == .redis && request.count == 3
             && byteCount - DumpPayload.stringOverheadByteCount <= limits.maximumKeptBulkByteCount
             && (request.isKeyword("RESTORE", at: 0) || request.isKeyword("RESTORE-ASKING", at: 0))
-    }
-
-    /// Reads the number of a line `number CRLF`: at most ten digits, which is above every limit.
-    fileprivate static func number(in received: Span<UInt8>, from start: Int) -> NumberLine {
-        // Nearly all numbers have one digit.
-        if start + 2 < received.count, received[start + 1] == UInt8(ascii: "\r"),
-            received[start + 2] == UInt8(ascii: "\n"), received[start] &- UInt8(ascii: "0") < 10
-        {
-            return .number(Int(received[start] &- UInt8(ascii: "0")), end: start + 3)
-        }
-        let isNegative = start < received.count && received[start] == UInt8(ascii: "-")
-        let firstDigit = isNegative ? start + 1 : start
-        var magnitude = 0
-        var index = firstDigit
-        while index < received.count {
-            let digit = received[index] &- UInt8(ascii: "0")
-            guard digit < 10 else { break }
-            guard index - firstDigit < 10, index == firstDigit || magnitude > 0 else { return .invalid }
-            magnitude = magnitude * 10 + Int(digit)
-            index += 1
-        }
-        guard index < received.count else { return .incomplete }
-        guard received[index] == UInt8(ascii: "\r"), index > firstDigit, !isNegative || magnitude > 0 else {
-            return .invalid
-        }
-        guard index + 1 < received.count else { return .incomplete }
-        guard received[index + 1] == UInt8(ascii: "\n") else { return .invalid }
-        return .number(isNegative ? -magnitude : magnitude, end: index + 2)
     }
 
     /// Drops the arguments read so far, and begins to discard the rest of the request, starting with an argument of `byteCount` bytes.
@@ -425,23 +397,5 @@ package struct RESPParser: Sendable {
         request.start = 0
         position -= released
         searchedPosition = max(0, searchedPosition - released)
-    }
-}
-
-/// The result of parsing a line that should hold a number.
-private enum NumberLine {
-    case number(Int, end: Int)
-    case incomplete
-    case invalid
-
-    /// The number and where its line ends; `nil` when it has not arrived completely.
-    func value(
-        orThrow error: RESPProtocolError
-    ) throws(RESPProtocolError) -> (number: Int, end: Int)? {
-        switch self {
-        case .number(let number, let end): return (number, end)
-        case .incomplete: return nil
-        case .invalid: throw error
-        }
     }
 }
