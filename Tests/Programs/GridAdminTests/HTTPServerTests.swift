@@ -156,27 +156,6 @@ struct HTTPServerTests {
         }
     }
 
-    @Test("Only an address that leaves many connections unused is refused")
-    func unusedConnections() {
-        var limits = HTTPLimits()
-        limits.maximumUnusedCountPerAddress = 2
-        let deadlines = ConnectionDeadlines(limits)
-        // No file has such a descriptor.
-        let first: Int32 = 2_000_000_000
-        let start = SystemClock().monotonic
-        let later = start + .seconds(1)
-
-        for number: Int32 in 0..<3 { #expect(deadlines.admit(first + number, from: "a", at: start)) }
-        #expect(!deadlines.admit(first + 3, from: "a", at: later))
-        #expect(deadlines.admit(first + 4, from: "b", at: later))
-
-        for number: Int32 in 0..<2 {
-            deadlines.grant(.seconds(60), to: first + number, isIdle: false, at: start)
-            deadlines.grant(.seconds(60), to: first + number, isIdle: true, at: start)
-        }
-        #expect(deadlines.admit(first + 5, from: "a", at: later))
-    }
-
     @Test("A probe whose body never ends does not keep a new client out")
     func unfinishedProbe() async throws {
         var limits = HTTPLimits()

@@ -19,9 +19,12 @@ final class ConnectionDeadlines: Sendable {
     /// A connection that has been idle for less may have a request under way.
     private static let minimumIdleTime = Duration.seconds(1)
 
+    /// How much later a connection counts as idle if it is in the middle of an upload, which closing it would abort.
+    private static let uploadGrace = Duration.seconds(4)
+
     private struct State {
         var deadlines: [Int32: Instant] = [:]
-        /// Since when each connection that waits for a request has done so.
+        /// Since when each connection that waits for a request, or for more of its body, has done so.
         var idleSince: [Int32: Instant] = [:]
         /// The client's host for each connection that has not sent a request yet.
         var unused: [Int32: String] = [:]
@@ -44,9 +47,8 @@ final class ConnectionDeadlines: Sendable {
     /// Whether no further connection is accepted.
     var isFull: Bool { state.withLock { $0.deadlines.count >= limits.maximumConnectionCount } }
 
-    /// Gives a new connection the time for its first header; closes it and returns `false` if its host has too many unused ones.
-    @discardableResult
-    func admit(_ descriptor: Int32, from host: String, at now: Instant) -> Bool {
+    /// Gives a new connection the time for its first header; closes it if its host has too many unused ones.
+    func admit(_ descriptor: Int32, from host: String, at now: Instant) {
         let isAdmitted = state.withLock { state in
             let unusedCount = state.idleSince.count { other, since in
                 since + Self.minimumIdleTime <= now && state.unused[other] == host
@@ -60,7 +62,6 @@ final class ConnectionDeadlines: Sendable {
         } else {
             shutdown(descriptor, Int32(SHUT_RDWR))
         }
-        return isAdmitted
     }
 
     /// Sets the connection's deadline to `time` from now; `isIdle` means that the server is waiting for its next request.
@@ -71,6 +72,14 @@ final class ConnectionDeadlines: Sendable {
             if !isIdle { state.unused[descriptor] = nil }
         }
         makeRoom(at: now)
+    }
+
+    /// Notes that an upload has begun or made progress; while it `isSuspended`, the server is the cause of any delay.
+    func noteUpload(on descriptor: Int32, isSuspended: Bool = false, at now: Instant) {
+        state.withLock { state in
+            guard state.deadlines[descriptor] != nil else { return }
+            state.idleSince[descriptor] = isSuspended ? nil : now + Self.uploadGrace
+        }
     }
 
     /// Forgets a connection; call it before its descriptor is closed.

@@ -123,6 +123,9 @@ private import Synchronization
 
 /// The state that the libmicrohttpd callbacks use, on the server's thread.
 private final class Service: Sendable {
+    /// An upload makes progress with each such amount, so that sending single bytes does not keep a connection open.
+    private static var progressByteCount: Int { BufferBudget.smallByteCount }
+
     private let limits: HTTPLimits
     private let deadlines: ConnectionDeadlines
     private let uploads: UploadTurns
@@ -176,19 +179,25 @@ private final class Service: Sendable {
         guard let method = unsafe method, let byteCount = unsafe byteCount, !reception.isAnswered else {
             return .NO
         }
+        let descriptor = unsafe cgrid_http_descriptor(connection)
         if unsafe byteCount.pointee > 0 {
             let part = unsafe UnsafeRawBufferPointer(start: bytes, count: byteCount.pointee)
+            let isSuspended = queuesUpload(of: reception, beforePartOf: part.count)
+            let newByteCount = reception.request.body.count % Self.progressByteCount + part.count
+            if newByteCount >= Self.progressByteCount, reception.mayUpload {
+                deadlines.noteUpload(on: descriptor, isSuspended: isSuspended, at: SystemClock().monotonic)
+            }
             // The library keeps a part that is not taken, and offers it again when the upload is resumed.
-            if queuesUpload(of: reception, beforePartOf: part.count) { return .YES }
+            if isSuspended { return .YES }
             unsafe byteCount.pointee = 0
             unsafe hold(part, for: reception)
             return .YES
         }
         let isComplete = reception.hasHeader
         if !isComplete { unsafe reception.readHeader(method: String(cString: method)) }
-        // A body for a path that needs no token does not get the time of an upload, or anybody could hold all connections.
-        if isComplete || !AccessPolicy.openPaths.contains(reception.request.path) {
-            grant(limits.transferTimeout, to: unsafe cgrid_http_descriptor(connection), isIdle: false)
+        if isComplete || reception.mayUpload {
+            grant(limits.transferTimeout, to: descriptor, isIdle: false)
+            if !isComplete { deadlines.noteUpload(on: descriptor, at: SystemClock().monotonic) }
         }
         // At the connection limit, close this connection after the response, so that a waiting client can be accepted.
         reception.endsConnection = deadlines.isFull
@@ -295,6 +304,9 @@ private final class Service: Sendable {
         }
         return unsafe Unmanaged<Reception>.fromOpaque(pointer).takeUnretainedValue()
     }
+
+    /// A body for a path that needs no token does not get the time of an upload, or anybody could hold all connections.
+    var mayUpload: Bool { !AccessPolicy.openPaths.contains(request.path) }
 
     func readHeader(method: String) {
         var fields: [HTTPRequest.Field: String] = [:]
