@@ -90,7 +90,7 @@ def many_large_uploads(stage: Stage) -> None:
     upload(30)
     _report_memory(stage, node)
     upload(200)
-    # The manual allows twelve times the largest value, and a value for each client besides.
+    # The manual allows more: eight values for each I/O thread, and one for each client.
     _report_memory(stage, node, 12 * len(page))
 
 
