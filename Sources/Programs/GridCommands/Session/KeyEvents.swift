@@ -38,6 +38,9 @@ package final class KeyEvents: Sendable {
     /// Whether any selected event class is caused by client commands.
     package var watchesRequests: Bool { supervision[.keyEvents] }
 
+    /// Whether any event is selected; cheap enough to ask for every entry that the store adds or evicts.
+    package var isEnabled: Bool { selected.load(ordering: .relaxed) != 0 }
+
     package var selection: KeyEventSelection {
         get { KeyEventSelection(rawValue: selected.load(ordering: .relaxed)) }
         set {
