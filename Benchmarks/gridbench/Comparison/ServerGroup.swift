@@ -205,6 +205,8 @@ struct ServerGroup {
         throws(CommandProblem)
     {
         let end = ContinuousClock.now + Self.settlingTimeout
+        // The polls cost the servers CPU time, which a measurement of a long wait would count.
+        var pause = 0.1
         while !condition(
             try servers.map { (server) throws(CommandProblem) in try ServerReply(to: command, at: server.port)
             })
@@ -212,7 +214,8 @@ struct ServerGroup {
             guard ContinuousClock.now < end else {
                 throw CommandProblem(message: "timed out waiting for \(goal)")
             }
-            Thread.sleep(forTimeInterval: 0.1)
+            Thread.sleep(forTimeInterval: pause)
+            pause = min(pause * 1.2, 1)
         }
     }
 
