@@ -59,7 +59,7 @@ struct ClientRationTests {
 
     @Test("Little is read while the buffers of all connections together exhaust the budget")
     func exhausted() {
-        let ration = ClientRation(within: budget)
+        var ration = ClientRation(within: budget)
         var (first, second) = (BufferBudget.Share(), BufferBudget.Share())
         first.set(6 << 20, in: budget)
         #expect(ration.byteCount == 64 << 10)

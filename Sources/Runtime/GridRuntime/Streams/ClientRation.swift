@@ -68,7 +68,10 @@ package struct ClientRation {
     package init(within budget: BufferBudget?) { self.budget = budget }
 
     package var byteCount: Int {
-        budget?.isExhausted == true ? Self.frugalByteCount : EventLoop.readBufferByteCount
+        // It is mutating so that the ration is read in place; otherwise each read from a socket copies it.
+        @inline(__always) mutating get {
+            budget?.isExhausted == true ? Self.frugalByteCount : EventLoop.readBufferByteCount
+        }
     }
 
     /// Whether a client that has input is read from now; otherwise it asks again in the next iteration.
