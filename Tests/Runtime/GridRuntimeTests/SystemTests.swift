@@ -49,7 +49,7 @@ struct SystemTests {
             try await loop.perform {
                 let watcher = try SignalWatcher(on: loop)
                 watcher.onSignal = { signal in
-                    if seen.append(signal) == 3 { all.deliver() }
+                    if seen.append(signal) == ControlSignal.allCases.count { all.deliver() }
                 }
             }
             for signal in ControlSignal.allCases { kill(getpid(), signal.number) }
