@@ -179,7 +179,9 @@ package struct LinkTable: ~Copyable, Sendable {
         unflushed.removeAll(keepingCapacity: true)
     }
 
-    private mutating func write(_ bytes: [UInt8], on link: LinkID, into effects: inout [LinkEffect]) {
+    /// Writes a greeting at once, ahead of the messages that wait for the link to be established.
+    private mutating func greet(kind: UInt8, on link: LinkID, into effects: inout [LinkEffect]) {
+        let bytes = greeting(kind: kind)
         _ = links.update(link.key) { $0.unsentByteCount += bytes.count }
         effects.append(.write(link, bytes))
     }
@@ -197,7 +199,7 @@ package struct LinkTable: ~Copyable, Sendable {
         let id = LinkID(links.insert(link))
         routes.add(id, to: address, at: now)
         routes[silenceAt: address] = nil
-        write(greeting(kind: HandshakeKind.welcome), on: id, into: &effects)
+        greet(kind: HandshakeKind.welcome, on: id, into: &effects)
         return id
     }
 
@@ -209,7 +211,7 @@ package struct LinkTable: ~Copyable, Sendable {
             return true
         }
         guard isExpected == true else { return }
-        write(greeting(kind: HandshakeKind.hello), on: link, into: &effects)
+        greet(kind: HandshakeKind.hello, on: link, into: &effects)
     }
 
     /// Records the names that the transport has authenticated for the peer; the driver calls this before `opened`.
