@@ -68,12 +68,16 @@ package struct ByteBuffer: Sendable {
     @inline(never)
     private mutating func append(large bytes: Span<UInt8>) {
         storage.removeLast(storage.count - count)
-        if count + bytes.count > storage.capacity {
-            // Without spare capacity, the next field would double the storage and copy the bytes again.
-            storage.reserveCapacity(max(2 * storage.capacity, count + bytes.count + bytes.count / 64))
-        }
+        reserve(forAppending: bytes.count)
         storage.append(copying: bytes)
         count = storage.count
+    }
+
+    /// Makes sure that the capacity exceeds what `byteCount` more bytes need.
+    private mutating func reserve(forAppending byteCount: Int) {
+        guard count + byteCount >= storage.capacity else { return }
+        // Without spare capacity, the next field would double the storage and copy the bytes again.
+        storage.reserveCapacity(max(2 * storage.capacity, count + byteCount + max(48, byteCount / 64)))
     }
 
     /// Appends a number in base 128, least significant group first (LEB128): one byte below 128, ten at most.
@@ -154,8 +158,8 @@ package struct ByteBuffer: Sendable {
 
     @usableFromInline @inline(never)
     mutating func grow(by byteCount: Int) {
+        reserve(forAppending: byteCount)
         let total = count + byteCount + 1
-        if total > storage.capacity { storage.reserveCapacity(max(2 * storage.capacity, total + 47)) }
         let addedCount =
             min(storage.capacity, total + min(total + 256, Self.maximumRoomByteCount)) - storage.count
         storage.append(addingCapacity: addedCount) { output in
