@@ -38,8 +38,8 @@ package final class KeyEvents: Sendable {
     /// Whether any selected event class is caused by client commands.
     package var watchesRequests: Bool { supervision[.keyEvents] }
 
-    /// Whether any event is selected; cheap enough to ask for every entry that the store adds or evicts.
-    package var isEnabled: Bool { selected.load(ordering: .relaxed) != 0 }
+    /// Whether the event `new` is selected.
+    package var watchesAddedKeys: Bool { selection.contains(.added) }
 
     package var selection: KeyEventSelection {
         get { KeyEventSelection(rawValue: selected.load(ordering: .relaxed)) }

@@ -21,8 +21,7 @@ extension Administration {
         }
         let publisher = KeyEventPublisher(of: keyEvents, on: node, directory: directory)
         node.replica.observeEntries { event, name, version in
-            guard keyEvents.isEnabled else { return }
-            if event == .added, keyEvents.selection.contains(.added) { publisher.awaitCurrentWrite() }
+            if event == .added, keyEvents.watchesAddedKeys { publisher.awaitCurrentWrite() }
             keyEvents.note(event, ofKey: name, version)
         }
         keyEvents.observe { publisher.wake() }
