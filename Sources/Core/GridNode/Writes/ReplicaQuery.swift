@@ -338,18 +338,7 @@ struct ReplicaQuery: ~Copyable {
             $0.wantsEntry && $0.known == nil && $1.newest?.entry == nil
         }
         if lacksEntry, !poll.isSynced, !poll.round.missed.isEmpty, poll.reason != .eviction {
-            let missed = ownership.nodes(poll.round.missed)
-            // The others close their connections to a member that has announced its departure.
-            if replica.primaryState.hasResigned { return .retry(forwarded, after: .notPrimary) }
-            if replica.completeness.haveLeft(missed) { return .retry(forwarded, after: .again) }
-            // A silent member may only have stalled, and nobody can stand in for it, so ask again for as long as there is time.
-            let mayAnswer = poll.round.missed.contains { rpc.isSilent(ownership.addresses[Int($0)], at: now) }
-            if mayAnswer, now.instant + configuration.probeDelay < forwarded.endsAt {
-                return .retry(forwarded, after: .again)
-            }
-            // If an owner does not answer, the request fails instead of treating the key as missing.
-            let failure = OperationFailure.ownersUnreachable(answered: 0, required: 1, unreachable: missed)
-            return .answer(forwarded, .decided(.failed(failure)))
+            return retryOrFail(forwarded, after: poll, over: &rpc, at: now)
         }
         if poll.reason == .takeover, poll.round.missed.isEmpty {
             poll.tally.confirm(forwarded.slots, at: replica)
@@ -360,6 +349,25 @@ struct ReplicaQuery: ~Copyable {
                 && ($1.newest?.entry?.metadata.isLive(at: now.wall) ?? ($0.known?.standsForLoss == false))
         }.map(\.0.key)
         return .decide(forwarded, after: findings)
+    }
+
+    /// Decides how a request goes on when no respondent has its entry, but a member that did not answer may have it.
+    private func retryOrFail(
+        _ forwarded: ForwardedRequest, after poll: Poll, over rpc: inout PeerRPC, at now: Moment
+    ) -> ForwardingStep {
+        let ownership = poll.round.ownership
+        let missed = ownership.nodes(poll.round.missed)
+        // The others close their connections to a member that has announced its departure.
+        if replica.primaryState.hasResigned { return .retry(forwarded, after: .notPrimary) }
+        if replica.completeness.haveLeft(missed) { return .retry(forwarded, after: .again) }
+        // A silent member may only have stalled, and nobody can stand in for it, so ask again for as long as there is time.
+        let mayAnswer = poll.round.missed.contains { rpc.isSilent(ownership.addresses[Int($0)], at: now) }
+        if mayAnswer, now.instant + configuration.probeDelay < forwarded.endsAt {
+            return .retry(forwarded, after: .again)
+        }
+        // If an owner does not answer, the request fails instead of treating the key as missing.
+        let failure = OperationFailure.ownersUnreachable(answered: 0, required: 1, unreachable: missed)
+        return .answer(forwarded, .decided(.failed(failure)))
     }
 
     /// Evicts the vetoed values here and at the respondents; returns whether there were any, in which case the query is repeated.
