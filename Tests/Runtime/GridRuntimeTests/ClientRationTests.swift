@@ -8,7 +8,8 @@ struct ClientRationTests {
 
     /// Who is read from in each iteration, when all always have so many bytes and every KiB takes 20 µs.
     private func readers(ofByteCounts byteCounts: [Int], iterationCount: Int) -> [[Int]] {
-        var (ration, now) = (ClientRation(within: budget), Instant.zero)
+        var ration = ClientRation(within: budget)
+        var now = Instant.zero
         var clients = byteCounts.map { byteCount in
             var client = ClientRation.Client()
             client.noteRead(byteCount: byteCount)
@@ -18,7 +19,7 @@ struct ClientRationTests {
             ration.endIteration()
             defer { ration.endIteration() }
             return clients.indices.filter { index in
-                guard ration.admits(&clients[index], at: { now }) else { return false }
+                guard ration.admitInput(of: &clients[index], at: { now }) != nil else { return false }
                 now = now + .microseconds(20 * (1 + byteCounts[index] >> 10))
                 return true
             }
@@ -42,7 +43,8 @@ struct ClientRationTests {
 
     @Test("Clients with large replies take turns")
     func largeReplies() {
-        var (ration, now) = (ClientRation(within: budget), Instant.zero)
+        var ration = ClientRation(within: budget)
+        var now = Instant.zero
         var clients = Array(repeating: ClientRation.Client(), count: 5)
 
         let served = (0..<4).map { _ in
@@ -60,14 +62,18 @@ struct ClientRationTests {
     @Test("Little is read while the buffers of all connections together exhaust the budget")
     func exhausted() {
         var ration = ClientRation(within: budget)
+        func byteCounts() -> [Int?] {
+            var client = ClientRation.Client()
+            return [ration.admitInput(of: &client) { .zero }, ration.admitMoreInput { .zero }]
+        }
         var (first, second) = (BufferBudget.Share(), BufferBudget.Share())
         first.set(6 << 20, in: budget)
-        #expect(ration.byteCount == 64 << 10)
+        #expect(byteCounts() == [64 << 10, 64 << 10])
 
         second.set(4 << 20, in: budget)
-        #expect(ration.byteCount == 4 << 10)
+        #expect(byteCounts() == [4 << 10, 4 << 10])
 
         first.set(100, in: budget)
-        #expect(ration.byteCount == 64 << 10)
+        #expect(byteCounts() == [64 << 10, 64 << 10])
     }
 }

@@ -4,7 +4,7 @@ package import GridDeterminism
 ///
 /// Answers from peers are read only once per iteration, so clients get a limited time slice in each. Clients that miss it come first in the
 /// next iterations. Clients that send a lot have a separate slice, so that they do not delay the others.
-package struct ClientRation {
+package struct ClientRation: ~Copyable {
     /// The scheduling state of one client.
     package struct Client {
         fileprivate var isHeavy = false
@@ -18,26 +18,40 @@ package struct ClientRation {
 
     /// The time slice of one class of clients, which are served in rounds: a round lasts until each waiting client was served once.
     private struct Slice {
-        let length: Duration
-        /// The clock is read once for this many clients; it must be a power of two.
-        var stride: Int
-        var round: UInt32 = 1
-        var clientCount = 0
-        var endsAt: Instant?
-        var isOver = false
-        var hasDeferred = false
-        var wasAsked = false
+        private let length: Duration
+        /// The clock is read once for this many clients.
+        private let stride: Int
+        /// How many more clients are served before the clock is read.
+        private var untimedCount: Int
+        private var round: UInt32 = 1
+        private var endsAt: Instant?
+        private var isOver = false
+        private var hasDeferred = false
+        private var wasAsked = false
 
-        @inline(__always)
+        init(length: Duration, stride: Int) {
+            (self.length, self.stride, untimedCount) = (length, stride, stride - 1)
+        }
+
         mutating func hasTime(at now: () -> Instant) -> Bool {
-            clientCount &+= 1
-            guard !isOver, clientCount & (stride &- 1) == 0 else { return !isOver }
+            wasAsked = true
+            guard !isOver else { return false }
             let now = now()
             if let endsAt { isOver = now >= endsAt } else { endsAt = now + length }
+            untimedCount = isOver ? 0 : stride - 1
             return !isOver
         }
 
+        /// Admits a client if that takes no reading of the clock.
         @inline(__always)
+        mutating func admitsUntimed(_ client: inout Client) -> Bool {
+            guard untimedCount > 0, client.round != round else { return false }
+            untimedCount &-= 1
+            client.round = round
+            return true
+        }
+
+        @inline(never)
         mutating func admits(_ client: inout Client, at now: () -> Instant) -> Bool {
             wasAsked = true
             guard client.round != round else { return false }
@@ -47,9 +61,9 @@ package struct ClientRation {
 
         mutating func endIteration() {
             // A loop also ends an iteration after its timers, without reading from any client; that must not end the round.
-            guard wasAsked || clientCount > 0 else { return }
+            guard wasAsked || untimedCount < stride - 1 else { return }
             if !hasDeferred { round &+= 1 }
-            (clientCount, endsAt, isOver, hasDeferred, wasAsked) = (0, nil, false, false, false)
+            (untimedCount, endsAt, isOver, hasDeferred, wasAsked) = (stride - 1, nil, false, false, false)
         }
     }
 
@@ -57,34 +71,35 @@ package struct ClientRation {
     package static var frugalByteCount: Int { 4 << 10 }
     /// Output below this size is sent at once, without rationing.
     static var largeOutputByteCount: Int { 32 << 10 }
-    private static var lightStride: Int { 16 }
     private static var heavyByteCount: Int { 1 << 10 }
 
     package let budget: BufferBudget?
-    private var light = Slice(length: .milliseconds(8), stride: ClientRation.lightStride)
+    private var light = Slice(length: .milliseconds(8), stride: 16)
     private var heavy = Slice(length: .milliseconds(2), stride: 1)
     private var output = Slice(length: .milliseconds(2), stride: 1)
 
     package init(within budget: BufferBudget?) { self.budget = budget }
 
-    package var byteCount: Int {
-        // It is mutating so that the ration is read in place; otherwise each read from a socket copies it.
-        @inline(__always) mutating get {
-            budget?.isExhausted == true ? Self.frugalByteCount : EventLoop.readBufferByteCount
-        }
-    }
-
-    /// Whether a client that has input is read from now; otherwise it asks again in the next iteration.
+    /// How many bytes are read now from a client that has input; with `nil` it asks again in the next iteration.
     @inline(__always)
-    package mutating func admits(_ client: inout Client, at now: () -> Instant) -> Bool {
-        guard !client.isHeavy else { return heavy.admits(&client, at: now) }
+    package mutating func admitInput(of client: inout Client, at now: () -> Instant) -> Int? {
         // Short requests can exhaust the budget only with long replies, which are slow, so the clock is then read for every client.
-        light.stride = budget?.isExhausted == true ? 1 : Self.lightStride
-        return light.admits(&client, at: now)
+        if _fastPath(!client.isHeavy && !isFrugal && light.admitsUntimed(&client)) {
+            return EventLoop.readBufferByteCount
+        }
+        let isAdmitted = client.isHeavy ? heavy.admits(&client, at: now) : light.admits(&client, at: now)
+        return isAdmitted ? byteCount : nil
     }
 
-    /// Whether a client that has just filled the loop's buffer is read from once more.
-    package mutating func admitsMore(at now: () -> Instant) -> Bool { heavy.hasTime(at: now) }
+    /// How many more bytes are read now from a client that has just filled the loop's buffer; `nil` if none.
+    package mutating func admitMoreInput(at now: () -> Instant) -> Int? {
+        heavy.hasTime(at: now) ? byteCount : nil
+    }
+
+    @inline(__always)
+    private var isFrugal: Bool { budget?.isExhausted == true }
+
+    private var byteCount: Int { isFrugal ? Self.frugalByteCount : EventLoop.readBufferByteCount }
 
     /// Whether a client with much output is sent a part of it now; otherwise it asks again in the next iteration.
     package mutating func admitsOutput(_ client: inout Client, at now: () -> Instant) -> Bool {

@@ -17,6 +17,8 @@ private import GridDeterminism
     let descriptor: Int32
     /// The stream releases the socket when it closes it, which breaks the reference cycle.
     private let stream: TCPStream
+    /// The stream's loop, which each read would have to retain if it took it from the stream.
+    private let loop: EventLoop
     @safe @exclusivity(unchecked) private var isReading = false
     @safe @exclusivity(unchecked) private var client = ClientRation.Client()
     /// Whether the stream is to be notified when the socket becomes writable.
@@ -26,8 +28,9 @@ private import GridDeterminism
     init(owning descriptor: Int32, for stream: TCPStream) throws(SystemErrorCode) {
         self.descriptor = descriptor
         self.stream = stream
+        loop = stream.loop
         super.init(UV_POLL)
-        if let code = SystemErrorCode(returned: unsafe uv_poll_init(stream.loop.pointer, poll, descriptor)) {
+        if let code = SystemErrorCode(returned: unsafe uv_poll_init(loop.pointer, poll, descriptor)) {
             cgrid_descriptor_close(descriptor)
             throw code
         }
@@ -75,10 +78,10 @@ private import GridDeterminism
 
     /// Receives once; returns whether more may wait.
     @inline(__always)
-    private func read() -> Bool {
+    private func read(upTo byteCount: Int) -> Bool {
         guard isReading else { return false }
-        let memory = unsafe stream.loop.readBuffer.baseAddress
-        let limit = min(stream.readByteLimit ?? stream.loop.ration.byteCount, EventLoop.readBufferByteCount)
+        let memory = unsafe loop.readBuffer.baseAddress
+        let limit = min(byteCount, EventLoop.readBufferByteCount)
         let status = unsafe cgrid_socket_receive(descriptor, memory, limit)
         guard status > 0 else {
             let code = SystemErrorCode(returned: status) ?? .endOfFile
@@ -97,8 +100,9 @@ private import GridDeterminism
     private func readOn() {
         for _ in 1..<Self.readCountPerTurn {
             guard
-                stream.readByteLimit != nil || stream.loop.ration.admitsMore(at: { SystemClock().monotonic }),
-                read()
+                let byteCount = stream.readByteLimit
+                    ?? loop.ration.admitMoreInput(at: { SystemClock().monotonic }),
+                read(upTo: byteCount)
             else { return }
         }
     }
@@ -137,20 +141,20 @@ private import GridDeterminism
         _ = unsafe uv_poll_start(poll, Int32(events)) { handle, _, events in
             // This avoids a retain and a release, which are two atomic operations.
             unsafe Unmanaged<TCPSocket>.fromOpaque(handle.unsafelyUnwrapped.pointee.data)
-                ._withUnsafeGuaranteedRef { $0.handle(events) }
+                ._withUnsafeGuaranteedRef { $0.handle(UInt32(bitPattern: events)) }
         }
     }
 
     /// Handles poll events; after an error `events` is 0 and libuv has stopped polling, and the next read or write returns the error.
-    @inline(never)
-    private func handle(_ events: Int32) {
+    @inline(always)
+    private func handle(_ events: UInt32) {
         if _slowPath(events != UV_READABLE.rawValue) { endWaiting() }
-        if events != UV_WRITABLE.rawValue, isAdmitted(), read() { readOn() }
+        if events != UV_WRITABLE.rawValue, let byteCount = admitInput(), read(upTo: byteCount) { readOn() }
     }
 
     @inline(__always)
-    private func isAdmitted() -> Bool {
-        stream.readByteLimit != nil || stream.loop.ration.admits(&client) { SystemClock().monotonic }
+    private func admitInput() -> Int? {
+        stream.readByteLimit ?? loop.ration.admitInput(of: &client) { SystemClock().monotonic }
     }
 
     @inline(never)
