@@ -1,6 +1,6 @@
 import GridCollections
 package import GridDeterminism
-import Synchronization
+public import Synchronization
 
 /// Keeps a node whose wall clock is behind close to the time of the others; all threads share it.
 ///
@@ -13,6 +13,7 @@ import Synchronization
 ///
 /// The monotonic clock stops during a suspend, and the wall clock counts only once it has overtaken the
 /// followed time. So a node whose wall clock is 10 s behind does not notice a suspend of less than 10 s.
+@usableFromInline
 package final class ClusterTime: Sendable {
     private struct Sample: Sendable {
         let peer: String
@@ -34,7 +35,7 @@ package final class ClusterTime: Sendable {
     private let samples = Locked<[Sample]>([])
     /// The lower bound of this node's time, as an offset from its monotonic clock in milliseconds.
     private let floorSkew = Atomic<Int64>(.min)
-    private let correctionInMilliseconds = Atomic<UInt64>(0)
+    @usableFromInline let correctionInMilliseconds = Atomic<UInt64>(0)
 
     init(maximumOffset: Duration) { slack = Int64(maximumOffset.wholeMilliseconds / 2) }
 
@@ -42,6 +43,9 @@ package final class ClusterTime: Sendable {
     package var correction: Duration { .milliseconds(correctionInMilliseconds.load(ordering: .relaxed)) }
 
     /// Whether the correction is above zero; while it is not, a caller without a monotonic reading can skip ``adjust(_:)``.
+    ///
+    /// Inlinable for `.ci/run requests`.
+    @inlinable
     package var isFollowed: Bool { correctionInMilliseconds.load(ordering: .relaxed) != 0 }
 
     /// The corrected time for the machine's clock reading `now`.

@@ -1,6 +1,6 @@
-package import GridDeterminism
+public import GridDeterminism
 import GridVersioning
-private import Synchronization
+public import Synchronization
 
 /// Detects that the process was paused, before it serves any request that has waited meanwhile; all threads share it.
 ///
@@ -8,6 +8,7 @@ private import Synchronization
 /// changes, including deletes. So after a stall every slot is in doubt; see ``PrimaryState``.
 ///
 /// It uses the wall clock, because the monotonic clock stops while a machine is suspended.
+@usableFromInline
 package final class StallWatch: Sendable {
     /// Timers are too coarse to detect a shorter stall.
     private static let leastStall = Duration.milliseconds(12)
@@ -17,7 +18,7 @@ package final class StallWatch: Sendable {
     private let primaryState: PrimaryState
     private let clock: HybridLogicalClock
     /// The wall clock time, in milliseconds, from which ``noteRunning(at:)`` is due again.
-    private let nextNote = Atomic(UInt64.max)
+    @usableFromInline let nextNote = Atomic(UInt64.max)
     /// The shortest pause that counts as a stall, in milliseconds.
     private let shortestStall = Atomic<UInt64>(0)
     private let recoveryEnd = Atomic<UInt64>(0)
@@ -38,6 +39,9 @@ package final class StallWatch: Sendable {
     }
 
     /// Whether a thread has to call ``noteRunning(at:)`` before it acts by the time `wall`.
+    ///
+    /// Inlinable for `.ci/run requests`.
+    @inlinable
     package func isDue(at wall: WallTime) -> Bool { wall.milliseconds >= nextNote.load(ordering: .acquiring) }
 
     /// Records that the process runs at `wall`, and puts all slots in doubt if it has stalled since the last call.

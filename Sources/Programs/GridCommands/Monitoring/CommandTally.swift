@@ -102,10 +102,12 @@ package final class CommandTally: Sendable {
     }
 
     /// Counts calls that have to be timed, and logs the last one, whose request is `spelling`, if they were slow.
+    ///
+    /// The client is `inout` because the caller would copy it otherwise.
     @inline(never)
     func countTimedCalls(
         _ count: Int, of command: CommandPlace, since start: Instant?, spelling: Span<UInt8>,
-        of client: borrowing ClientState
+        of client: inout ClientState
     ) {
         // Without a start time, use that of the latest sample, which began in the same millisecond.
         let start =

@@ -96,14 +96,6 @@ struct PlainRequest {
         lifetimeInMilliseconds = UInt64(amount * unit.rawValue)
         return true
     }
-
-    /// Returns the range of the request in `bytes`, found by searching back from the key for the leading asterisk.
-    @inline(never)
-    func range(in bytes: Span<UInt8>) -> Range<Int> {
-        var start = key.lowerBound - 1
-        while start > 0, bytes[start] != UInt8(ascii: "*") { start -= 1 }
-        return start..<end
-    }
 }
 
 // Memory safety: every position that is read here has been compared with the count before, and none is negative.

@@ -52,14 +52,17 @@ package struct RESPWriter: Sendable {
 
     /// The bytes that are ready to be sent, borrowed without copying.
     package var output: Span<UInt8> {
-        @_lifetime(borrow self) borrowing get { buffer.span.extracting(first: byteCount) }
+        @_lifetime(borrow self) borrowing get {
+            guard let heldOffset else { return buffer.span }
+            return buffer.span.extracting(first: heldOffset)
+        }
     }
 
     /// Forgets ``output``.
     @inline(__always)
     package mutating func forgetOutput() {
-        let byteCount = byteCount
-        if heldOffset != nil { heldOffset = 0 }
+        guard let byteCount = heldOffset else { return buffer.removeFirst(buffer.count) }
+        heldOffset = 0
         buffer.removeFirst(byteCount)
     }
 

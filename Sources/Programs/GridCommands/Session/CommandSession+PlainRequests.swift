@@ -50,20 +50,22 @@ extension CommandSession {
         guard first.end == bytes.count, first.command == .get || client.hasRoomForReply else {
             return answerInGroups(bytes, from: start, by: replica, at: now)
         }
-        return answerAlone(first, in: bytes, by: replica, at: now) ? first.end : start
+        return answerAlone(first, in: bytes, from: start, by: replica, at: now) ? first.end : start
     }
 
-    @inline(__always)
+    @inline(always)
     private mutating func answerAlone(
-        _ request: PlainRequest, in bytes: Span<UInt8>, by replica: Replica,
+        _ request: PlainRequest, in bytes: Span<UInt8>, from offset: Int, by replica: Replica,
         at now: WallTime
     ) -> Bool {
         let place = table.place(of: request.command)
         let start = tally.startOfPlainCall(of: place, at: now)
-        let fingerprint = replica.fingerprint(of: bytes.extracting(request.key))
+        // Safe because the request was parsed from these bytes, so its key lies within them.
+        let fingerprint = replica.store.fingerprint(of: unsafe bytes.extracting(unchecked: request.key))
         guard answer(request, in: bytes, fingerprint, by: replica, at: now) else { return false }
         commandCount += 1
-        tally.count(1, endingWith: request, in: bytes, since: start, for: &client, at: now)
+        tally.count(
+            1, of: place, endingWith: offset..<request.end, in: bytes, since: start, for: &client, at: now)
         return true
     }
 
@@ -90,7 +92,7 @@ extension CommandSession {
             }
             if count > 1 { replica.prefetch(fingerprints.span.extracting(first: count)) }
             let answeredCount = answer(
-                requests.span.extracting(first: count), in: bytes, fingerprints.span,
+                requests.span.extracting(first: count), in: bytes, from: position, fingerprints.span,
                 by: replica, at: now)
             if answeredCount > 0 { position = requests[answeredCount - 1].end }
             guard answeredCount == requests.count, position < bytes.count else { return position }
@@ -99,14 +101,16 @@ extension CommandSession {
 
     /// Answers requests in order until one needs the general path; returns how many it answered.
     private mutating func answer(
-        _ requests: Span<PlainRequest>, in bytes: Span<UInt8>, _ fingerprints: Span<KeyFingerprint>,
+        _ requests: Span<PlainRequest>, in bytes: Span<UInt8>, from offset: Int,
+        _ fingerprints: Span<KeyFingerprint>,
         by replica: Replica, at now: WallTime
     ) -> Int {
         var index = 0
         // Consecutive requests with the same command are counted together. Writes have short replies, so they share one room check.
         while index < requests.count, client.hasRoomForReply {
             let (first, command) = (index, requests[index].command)
-            let start = tally.startOfPlainCall(of: table.place(of: command), at: now)
+            let place = table.place(of: command)
+            let start = tally.startOfPlainCall(of: place, at: now)
             // Safe because the index stays below `requests.count`, and there is a fingerprint for each request.
             while index < requests.count, unsafe requests[unchecked: index].command == command,
                 answer(
@@ -118,7 +122,9 @@ extension CommandSession {
             if index > first {
                 commandCount += UInt64(index - first)
                 tally.count(
-                    index - first, endingWith: requests[index - 1], in: bytes, since: start, for: &client,
+                    index - first, of: place,
+                    endingWith: (index > 1 ? requests[index - 2].end : offset)..<requests[index - 1].end,
+                    in: bytes, since: start, for: &client,
                     at: now)
             }
             if index < requests.count, requests[index].command == command { break }
@@ -175,18 +181,18 @@ extension ClientState {
 }
 
 extension CommandTally {
-    /// Counts plain requests of a client; a large value ends a group, so its `last` request is the slow one if any is.
+    /// Counts plain requests of a client; a large value ends a group, so the request in the range `last` is the slow one if any is.
     @inline(__always)
     fileprivate func count(
-        _ count: Int, endingWith last: PlainRequest, in bytes: Span<UInt8>, since start: Instant?,
+        _ count: Int, of place: CommandPlace, endingWith last: @autoclosure () -> Range<Int>,
+        in bytes: Span<UInt8>, since start: Instant?,
         for client: inout ClientState, at now: WallTime
     ) {
-        let place = table.place(of: last.command)
         (client.now, client.latestCommand) = (now, place)
         if countUntimedCalls(count, of: place, since: start, replyByteCount: client.reply.byteCount) {
             return
         }
         countTimedCalls(
-            count, of: place, since: start, spelling: bytes.extracting(last.range(in: bytes)), of: client)
+            count, of: place, since: start, spelling: bytes.extracting(last()), of: &client)
     }
 }

@@ -161,7 +161,7 @@ struct KeyedRun: ~Copyable {
         let start = tally.startOfPlainCall(of: place, at: now)
         if pipeline.isEmpty, replyAtOnce(to: command, request, fingerprint, &client, &woken) {
             if !tally.countUntimedCalls(1, of: place, since: start, replyByteCount: client.reply.byteCount) {
-                tally.countTimedCalls(1, of: place, since: start, spelling: spelling, of: client)
+                tally.countTimedCalls(1, of: place, since: start, spelling: spelling, of: &client)
             }
             client.latestCommand = place
             if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
@@ -210,7 +210,7 @@ struct KeyedRun: ~Copyable {
             if let result = try? ScriptResult(answer, isReadOnly: asked.isReadOnly), !result.hasMessages,
                 (try? result.write(to: &client.reply)) != nil
             {
-                tally.countTimedCalls(1, of: place, since: start, spelling: spelling, of: client)
+                tally.countTimedCalls(1, of: place, since: start, spelling: spelling, of: &client)
                 if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
                 return true
             }

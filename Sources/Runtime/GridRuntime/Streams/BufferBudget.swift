@@ -1,8 +1,9 @@
-private import Synchronization
+public import Synchronization
 
 /// How many bytes the connections of a node, to clients and to peers, hold in buffers together.
 ///
 /// It refuses nothing. While it is exhausted, the node reads less from its clients.
+@usableFromInline
 package final class BufferBudget: Sendable {
     /// The bytes that one connection has charged to the budget.
     package struct Share {
@@ -23,11 +24,13 @@ package final class BufferBudget: Sendable {
     /// A connection that holds less is not counted, so that threads share no memory for small requests.
     package static var smallByteCount: Int { 8 << 10 }
 
-    package let limitInBytes: Int
-    private let usedByteCount = Atomic(0)
+    @usableFromInline package let limitInBytes: Int
+    @usableFromInline let usedByteCount = Atomic(0)
 
     package init(memoryLimitInBytes: Int) { limitInBytes = max(memoryLimitInBytes / 64, 2 << 20) }
 
+    /// Inlinable for `.ci/run requests`.
+    @inlinable
     package var isExhausted: Bool { usedByteCount.load(ordering: .relaxed) >= limitInBytes }
 
     package var isHalfUsed: Bool { usedByteCount.load(ordering: .relaxed) >= limitInBytes / 2 }

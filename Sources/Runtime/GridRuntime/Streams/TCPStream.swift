@@ -205,8 +205,9 @@ package final class TCPStream: @unchecked Sendable {
                 TCPSocket.send(bytes.extracting(first: Self.sentByteCountPerTurn), through: plainDescriptor)
                 .byteCount
         }
-        if byteCount < bytes.count { write(bytes.extracting(droppingFirst: byteCount)) }
-        return byteCount == bytes.count
+        guard _slowPath(byteCount < bytes.count) else { return true }
+        write(bytes.extracting(droppingFirst: byteCount))
+        return false
     }
 
     private func noteOutput() {

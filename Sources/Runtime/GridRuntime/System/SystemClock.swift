@@ -3,7 +3,11 @@ private import CUV
 package import GridDeterminism
 
 /// The clocks of this machine; the only place where the running system reads them.
+///
+/// Inlinable for `.ci/run requests`.
+@usableFromInline
 package struct SystemClock: Sendable {
+    @inlinable
     package init() {}
 
     /// Nanoseconds since an unspecified start, usually that of the machine; never steps back.
