@@ -102,8 +102,6 @@ package final class CommandTally: Sendable {
     }
 
     /// Counts calls that have to be timed, and logs the last one, whose request is `spelling`, if they were slow.
-    ///
-    /// The client is `inout` because the caller would copy it otherwise.
     @inline(never)
     func countTimedCalls(
         _ count: Int, of command: CommandPlace, since start: Instant?, spelling: Span<UInt8>,

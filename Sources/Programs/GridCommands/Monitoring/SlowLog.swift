@@ -75,6 +75,7 @@ package final class SlowLog: Sendable {
     }
 
     /// Logs a keyed command, given as the bytes received, if `duration` reaches the threshold.
+    @inline(__always)
     func note(spelled bytes: Span<UInt8>, of client: borrowing ClientState, lasting duration: Duration) {
         _ = note(of: client, lasting: duration) {
             bytes.count <= Self.maximumSpellingByteCount
@@ -83,6 +84,7 @@ package final class SlowLog: Sendable {
         }
     }
 
+    @inline(__always)
     private func note(of client: borrowing ClientState, lasting duration: Duration, _ request: () -> Request)
         -> Bool
     {

@@ -37,8 +37,10 @@ extension ClientState {
     static var largeByteCount: Int { 16 << 10 }
 
     /// Logs the command that began at ``now`` if it was slow; `bytes` are its request as received.
+    ///
+    /// It is mutating because the caller would copy the whole state otherwise.
     @inline(never)
-    func noteDuration(_ duration: Duration, ofReceived bytes: Span<UInt8>) {
+    mutating func noteDuration(_ duration: Duration, ofReceived bytes: Span<UInt8>) {
         facilities.slowLog.note(spelled: bytes, of: self, lasting: duration)
         facilities.latencies.note(duration, at: now + duration)
     }

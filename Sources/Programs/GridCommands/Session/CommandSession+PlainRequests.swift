@@ -61,7 +61,7 @@ extension CommandSession {
         let place = table.place(of: request.command)
         let start = tally.startOfPlainCall(of: place, at: now)
         // Safe because the request was parsed from these bytes, so its key lies within them.
-        let fingerprint = replica.store.fingerprint(of: unsafe bytes.extracting(unchecked: request.key))
+        let fingerprint = replica.fingerprint(of: unsafe bytes.extracting(unchecked: request.key))
         guard answer(request, in: bytes, fingerprint, by: replica, at: now) else { return false }
         commandCount += 1
         tally.count(

@@ -338,7 +338,7 @@ struct Pipeline: Sendable {
         case nil: scriptCount -= 1
         }
         if _slowPath(now > command.beganAt || command.start != nil) {
-            countTimedCall(command, of: client, in: tally, at: now)
+            countTimedCall(command, of: &client, in: tally, at: now)
         } else {
             tally.countPlainCalls(1, of: command.place, since: nil)
         }
@@ -362,7 +362,7 @@ struct Pipeline: Sendable {
     /// Counts the first command, which was measured or has waited.
     @inline(never)
     private func countTimedCall(
-        _ command: Command, of client: borrowing ClientState, in tally: CommandTally, at now: WallTime
+        _ command: Command, of client: inout ClientState, in tally: CommandTally, at now: WallTime
     ) {
         let waited = now.elapsed(since: command.beganAt)
         if command.start == nil { tally.noteUnmeasuredCall(of: command.place, lasting: waited) }
