@@ -13,7 +13,7 @@ extension Replica {
     /// Checks for a stall if a check is due; call it before acting on the time `wall`.
     @inline(__always)
     func noteRunningIfDue(at wall: WallTime) {
-        if stalls.isDue(at: wall) { noteRunning(at: wall) }
+        if stalls.isDue(atMilliseconds: wall.milliseconds) { noteRunning(at: wall) }
     }
 
     /// Detects whether the process or the whole machine was paused since the last call.

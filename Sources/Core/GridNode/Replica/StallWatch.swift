@@ -1,4 +1,4 @@
-public import GridDeterminism
+package import GridDeterminism
 import GridVersioning
 public import Synchronization
 
@@ -38,11 +38,13 @@ package final class StallWatch: Sendable {
         return stall / 3
     }
 
-    /// Whether a thread has to call ``noteRunning(at:)`` before it acts by the time `wall`.
+    /// Whether a thread has to call ``noteRunning(at:)`` before it acts by the wall clock time `milliseconds`.
     ///
     /// Inlinable for `.ci/run requests`.
     @inlinable
-    package func isDue(at wall: WallTime) -> Bool { wall.milliseconds >= nextNote.load(ordering: .acquiring) }
+    package func isDue(atMilliseconds milliseconds: UInt64) -> Bool {
+        milliseconds >= nextNote.load(ordering: .acquiring)
+    }
 
     /// Records that the process runs at `wall`, and puts all slots in doubt if it has stalled since the last call.
     package func noteRunning(at wall: WallTime) {
