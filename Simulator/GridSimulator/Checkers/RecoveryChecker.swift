@@ -52,7 +52,9 @@ package struct RecoveryChecker {
     package func check(_ operations: [OperationRecord]) -> [String?] {
         let before = Self.service(of: operations, in: quietTimes[0])
         return quietTimes.dropFirst().map { time in
-            let after = Self.service(of: operations, in: time)
+            // A request that is in flight when the next stall begins times out because of that stall.
+            let after = Self.service(
+                of: operations, in: time.lowerBound..<time.upperBound - Self.latencyMargin)
             let problem: String? =
                 if after.failureCount > before.failureCount {
                     "\(after.failureCount) requests failed"
