@@ -195,6 +195,25 @@ struct VisibilityTests {
         #expect((isResolved ? 0...15 : 900...915).contains(rest))
     }
 
+    @Test("A message at a node that is joining waits for its placement", arguments: [false, true])
+    func joining(wasAlone: Bool) {
+        let (cluster, key) = lazyCluster()
+        let subscribers = Subscribers(in: cluster)
+        _ = cluster.write("new", key, at: 0)
+        cluster.replicas[3].publish(wasAlone ? makeOwnership(local: 0, count: 1) : .none)
+        cluster.replicas[3].isPlacementDue = wasAlone
+
+        publish("a", at: 3, in: cluster)
+        cluster.wire.advance(by: .milliseconds(50))
+        #expect(subscribers.messages.isEmpty)
+        cluster.place(3, on: 4)
+        cluster.replicas[3].isPlacementDue = false
+        wait(in: cluster) { !subscribers.messages.isEmpty }
+
+        #expect(cluster.read(key, at: 1) == "new")
+        #expect((0..<4).map(subscribers.contents) == [["a"], ["a"], ["a"], ["a"]])
+    }
+
     @Test("A member of an earlier release is not asked, and gets the message")
     func earlierRelease() {
         let cluster = PlaneCluster(3, legacy: [2])

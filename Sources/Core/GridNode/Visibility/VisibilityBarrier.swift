@@ -66,12 +66,13 @@ struct VisibilityBarrier: ~Copyable {
     /// Passes a notice on after the writes that any member has made so far, and after all earlier notices.
     mutating func hold(_ notice: Notice, over rpc: inout PeerRPC, at now: Moment) {
         let ownership = replica.ownership
-        guard !held.isEmpty || ownership.addresses.count > 1 else {
+        let isJoining = isJoining(under: ownership)
+        guard !held.isEmpty || ownership.addresses.count > 1 || isJoining else {
             return release(notice, over: &rpc, at: now)
         }
         let roundCount: UInt64 =
             PlantedDefect.earlyNotice.isPlanted
-            ? 0 : ownership.addresses.count > ownership.table.ownerCount ? 2 : 1
+            ? 0 : isJoining || ownership.addresses.count > ownership.table.ownerCount ? 2 : 1
         let isIdle = held.isEmpty
         held.append(notice, until: completedRoundCount + (round == nil ? 0 : 1) + roundCount)
         if isIdle { advance(over: &rpc, at: now) }
@@ -115,6 +116,11 @@ struct VisibilityBarrier: ~Copyable {
     }
 
     // MARK: Rounds
+
+    /// Whether the placement names no other member only because this node has not placed the slots since it found its cluster.
+    private func isJoining(under ownership: Ownership) -> Bool {
+        ownership.addresses.isEmpty || ownership.addresses.count == 1 && replica.isPlacementDue
+    }
 
     private mutating func advance(over rpc: inout PeerRPC, at now: Moment) {
         // A notice waits for at most three rounds, and one that does not count delays the next.
@@ -171,7 +177,7 @@ struct VisibilityBarrier: ~Copyable {
     /// Counts a round, unless the placement is changing; a disagreement that outlasts the write timeout is a fault.
     private mutating func finish(_ round: Round, over rpc: inout PeerRPC, at now: Instant) {
         let isAgreed =
-            round.dissenter == nil
+            round.dissenter == nil && !isJoining(under: round.local.ownership)
             && round.local.ownership.ordering.fingerprint == replica.ownership.ordering.fingerprint
         disagreesSince = isAgreed ? nil : disagreesSince ?? now
         // A leaving node does not wait for agreement: its peers drop it from their placement, and it never adopts that one.
