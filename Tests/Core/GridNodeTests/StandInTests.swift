@@ -34,6 +34,19 @@ struct StandInTests {
         #expect(cluster.held(key, at: 1) == "3")
     }
 
+    @Test("A member that is already probing the primary does not start a second wait", arguments: [1, 2])
+    func pendingProbe(entry: Int) throws {
+        cluster.wire.stations[0].isDeaf = true
+        let operation = cluster.begin(incrementing(key), at: entry)
+        cluster.wire.advance(by: .milliseconds(60))
+        _ = cluster.begin(setting(cluster.key(ownedBy: [0, 1], "other"), to: "1"), at: 3 - entry)
+
+        cluster.wire.advance(by: .milliseconds(440))
+
+        #expect(cluster.answer(to: operation, at: entry) == applied)
+        #expect(cluster.held(key, at: 1) == "2")
+    }
+
     @Test(
         "What waited at the primary does not overwrite what came after it",
         arguments: [Duration.zero, .milliseconds(450)])

@@ -152,6 +152,14 @@ struct RequestForwarder: ~Copyable {
         else {
             return .retry(forwarded, after: .notPrimary)
         }
+        // The sender has spent one failover timeout already. An attempt would have to be waited out until its deadline, whereas the
+        // pending probe shows sooner whether the member is silent.
+        let address = ownership.addresses[Int(choice.node)]
+        if !forwarded.isForUser, choice.node != route.candidates.last, rpc.isStalled(address, at: now),
+            !rpc.isSilent(address, at: now)
+        {
+            return pause(forwarded, at: now)
+        }
         return send(forwarded, choice, route, over: &rpc, at: now)
     }
 
