@@ -328,3 +328,12 @@ runs:
   - scenario: Simulator/regressions/random-861880.json
     seed: 861880
     cause: the checker forgot an eviction once it saw the tombstone that stood for the evicted version
+  - scenario: Simulator/regressions/loading-48.json
+    seed: 48
+    cause: a node that had no placement yet delivered a message without waiting for the writes before it
+  - scenario: Simulator/regressions/overload-45.json
+    seed: 45
+    cause: the simulator put a timer that had fired behind the backlog of its thread whenever the deadline changed
+  - scenario: Simulator/regressions/overload-65.json
+    seed: 65
+    cause: a member sent a write to a primary that it was about to find silent, and then waited a second failover timeout
