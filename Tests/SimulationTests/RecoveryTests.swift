@@ -21,7 +21,11 @@ struct RecoveryTests {
     }
 
     /// The verdicts on a read every 10 ms that takes 1 ms, of which `change` may drop or alter those from 3 s until `end`.
-    private func verdicts(until end: Int, _ change: (inout OperationRecord?) -> Void) -> [String?]? {
+    private func verdicts(
+        until end: Int, timeline: [TimedFault] = [], _ change: (inout OperationRecord?) -> Void
+    ) -> [String?]? {
+        var scenario = scenario
+        scenario.timeline = timeline
         let operations = (0..<1_000).compactMap { number -> OperationRecord? in
             var record: OperationRecord? = OperationRecord(
                 number: number, client: 0, member: 0, life: 1, kind: .read, key: 0,
@@ -45,6 +49,21 @@ struct RecoveryTests {
         ]
 
         #expect(found.map { $0?.map { $0 != nil } } == Array(repeating: [end == 8], count: 3))
+    }
+
+    @Test("A stall excuses only the requests that are in flight when it begins", arguments: [false, true])
+    func inFlight(hasStall: Bool) {
+        let timeline = hasStall ? [TimedFault(at: .seconds(9), .pause([0], .milliseconds(500)))] : []
+
+        let isReported = [8_999, 9_400].map { end in
+            verdicts(until: 9, timeline: timeline) { record in
+                guard record?.number == 899 else { return }
+                record?.answer = .failed(.interrupted(writes: true))
+                record?.answeredAt = .zero + .milliseconds(end)
+            }?.map { $0 != nil }
+        }
+
+        #expect(isReported == [[true], [!hasStall]])
     }
 
     @Test("A scenario with a crash is not judged")

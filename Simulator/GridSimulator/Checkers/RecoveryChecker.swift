@@ -13,6 +13,13 @@ package struct RecoveryChecker {
         let p99: Duration
     }
 
+    /// A time without a disturbance.
+    private struct QuietTime {
+        let range: Range<Duration>
+        /// Whether a stall begins at its end, which then holds up the requests that are in flight.
+        let endsInStall: Bool
+    }
+
     /// How long a cluster may take to recover, and how long a time has to be to be judged.
     private static let recoveryTime = Duration.seconds(2)
     private static let leastGoodputPercentage = 80
@@ -20,7 +27,7 @@ package struct RecoveryChecker {
     private static let latencyMargin = Duration.milliseconds(20)
 
     /// The first is the standard.
-    private var quietTimes: [Range<Duration>] = []
+    private var quietTimes: [QuietTime] = []
 
     /// Returns `nil` if the scenario has other faults than stalls, which change what the cluster can do.
     package init?(_ scenario: Scenario) {
@@ -40,7 +47,9 @@ package struct RecoveryChecker {
         var start = workload.beginning + workload.fillTime
         for disturbance in disturbances.sorted(by: { $0.start < $1.start }) + [(end, end)] {
             if start + Self.recoveryTime <= min(disturbance.start, end) {
-                quietTimes.append(start..<min(disturbance.start, end))
+                let endsInStall = scenario.timeline.contains { $0.at == disturbance.start }
+                quietTimes.append(
+                    QuietTime(range: start..<min(disturbance.start, end), endsInStall: endsInStall))
             } else if quietTimes.isEmpty {
                 return nil
             }
@@ -52,9 +61,7 @@ package struct RecoveryChecker {
     package func check(_ operations: [OperationRecord]) -> [String?] {
         let before = Self.service(of: operations, in: quietTimes[0])
         return quietTimes.dropFirst().map { time in
-            // A request that is in flight when the next stall begins times out because of that stall.
-            let after = Self.service(
-                of: operations, in: time.lowerBound..<time.upperBound - Self.latencyMargin)
+            let after = Self.service(of: operations, in: time)
             let problem: String? =
                 if after.failureCount > before.failureCount {
                     "\(after.failureCount) requests failed"
@@ -67,14 +74,17 @@ package struct RecoveryChecker {
                 } else {
                     nil
                 }
-            return problem.map { "from \(time.lowerBound) to \(time.upperBound), \($0)" }
+            return problem.map { "from \(time.range.lowerBound) to \(time.range.upperBound), \($0)" }
         }
     }
 
-    private static func service(of operations: [OperationRecord], in time: Range<Duration>) -> Service {
+    private static func service(of operations: [OperationRecord], in quiet: QuietTime) -> Service {
+        let time = quiet.range
         var (latencies, failureCount) = ([Duration](), 0)
         for operation in operations where time.contains(operation.begunAt.elapsed(since: .zero)) {
-            guard let answeredAt = operation.answeredAt else { continue }
+            guard let answeredAt = operation.answeredAt,
+                !quiet.endsInStall || answeredAt < .zero + time.upperBound
+            else { continue }
             if case .failed = operation.answer {
                 failureCount += 1
             } else {
