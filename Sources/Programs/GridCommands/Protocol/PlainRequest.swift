@@ -20,6 +20,14 @@ struct PlainRequest {
     /// Where the next request begins.
     var end = 0
 
+    /// The key within the `bytes` from which the request was read.
+    @inline(__always)
+    @_lifetime(copy bytes)
+    func key(in bytes: Span<UInt8>) -> Span<UInt8> {
+        // Safe because ``read(_:at:)`` has compared the range with the length of these bytes.
+        unsafe bytes.extracting(unchecked: key)
+    }
+
     /// The first eight bytes of a request with so many arguments, whose name has so many letters.
     private static func form(argumentCount: UInt64, letterCount: UInt64) -> UInt64 {
         0x0A0D_3024_0A0D_302A + argumentCount << 8 + letterCount << 40

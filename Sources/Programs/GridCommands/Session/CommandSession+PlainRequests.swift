@@ -60,8 +60,7 @@ extension CommandSession {
     ) -> Bool {
         let place = table.place(of: request.command)
         let start = tally.startOfPlainCall(of: place, at: now)
-        // Safe because the request was parsed from these bytes, so its key lies within them.
-        let fingerprint = replica.fingerprint(of: unsafe bytes.extracting(unchecked: request.key))
+        let fingerprint = replica.fingerprint(of: request.key(in: bytes))
         guard answer(request, in: bytes, fingerprint, by: replica, at: now) else { return false }
         commandCount += 1
         tally.count(
@@ -82,8 +81,7 @@ extension CommandSession {
             while count < requests.count, requests[count].read(bytes, at: end),
                 requests[count].end &- end <= maximumByteCount
             {
-                // Safe because the key's range was just parsed from these bytes.
-                let key = unsafe bytes.extracting(unchecked: requests[count].key)
+                let key = requests[count].key(in: bytes)
                 guard let fingerprint = replica.fingerprint(ofOwned: key)
                 else { break }
                 fingerprints[count] = fingerprint
@@ -138,8 +136,7 @@ extension CommandSession {
         _ request: PlainRequest, in bytes: Span<UInt8>, _ fingerprint: KeyFingerprint, by replica: Replica,
         at now: WallTime
     ) -> Bool {
-        // Safe because the request was parsed from these bytes, so its key lies within them.
-        let key = unsafe bytes.extracting(unchecked: request.key)
+        let key = request.key(in: bytes)
         if request.command == .get {
             guard client.hasRoomForReply, case .one = client.configuration.readLevel else { return false }
             let visit = replica.visitLocalValue(forKey: key, fingerprint, hasPassed: { $0 <= now }) {
@@ -154,7 +151,7 @@ extension CommandSession {
             ? WallTime(milliseconds: now.milliseconds + request.lifetimeInMilliseconds)
             : client.configuration.defaultTimeToLive.map { now + $0 }
         do throws(OperationFailure) {
-            // Safe because the value lies within the bytes, too.
+            // Safe because the request was parsed from these bytes, so its value lies within them.
             let version = try Executor.store(
                 unsafe bytes.extracting(unchecked: request.value), forKey: key, fingerprint, expiry: expiry,
                 client.writeConcern, in: replica, at: now,

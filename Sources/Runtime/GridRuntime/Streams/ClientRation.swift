@@ -42,10 +42,13 @@ package struct ClientRation: ~Copyable {
             return !isOver
         }
 
+        @inline(__always)
+        private func hasHadTurn(_ client: Client) -> Bool { client.round == round }
+
         /// Admits a client if that takes no reading of the clock.
         @inline(__always)
         mutating func admitsUntimed(_ client: inout Client) -> Bool {
-            guard untimedCount > 0, client.round != round else { return false }
+            guard untimedCount > 0, !hasHadTurn(client) else { return false }
             untimedCount &-= 1
             client.round = round
             return true
@@ -54,7 +57,7 @@ package struct ClientRation: ~Copyable {
         @inline(never)
         mutating func admits(_ client: inout Client, at now: () -> Instant) -> Bool {
             wasAsked = true
-            guard client.round != round else { return false }
+            guard !hasHadTurn(client) else { return false }
             if hasTime(at: now) { client.round = round } else { hasDeferred = true }
             return !isOver
         }
