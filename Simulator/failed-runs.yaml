@@ -337,3 +337,6 @@ runs:
   - scenario: Simulator/regressions/overload-65.json
     seed: 65
     cause: a member sent a write to a primary that it was about to find silent, and then waited a second failover timeout
+  - scenario: Simulator/regressions/zones-2.json
+    seed: 2
+    cause: a primary took a key for absent while a former owner, which had not adopted the placement yet, still served it

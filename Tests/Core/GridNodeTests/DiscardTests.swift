@@ -196,17 +196,23 @@ struct DiscardTests {
         #expect(cluster.held(key, at: 0) == "1")
     }
 
-    @Test("A poll leaves a former owner the value that it does not believe")
-    func formerOwnerKeepsValue() {
+    @Test(
+        "A poll leaves a former owner a vetoed value, unless that member still serves it",
+        arguments: [false, true])
+    func formerOwnerKeepsValue(isServed: Bool) {
         let cluster = PlaneCluster(3)
         let key = cluster.key(ownedBy: [0, 1])
+        if isServed {
+            cluster.place(2, on: 3, replicaCount: 3)
+            cluster.settle(2)
+        }
         for holder in [0, 2] { cluster.plant("hot", key, at: holder, age: .seconds(30)) }
         cluster.evict(key, at: 0)
         cluster.replicas[0].primaryState.doubt(nil, at: cluster.replicas[0].clock.latest)
 
         cluster.wait(for: .orderedRead(key: key), at: 0)
 
-        #expect(cluster.held(key, at: 2) == "hot")
+        #expect(cluster.held(key, at: 2) == (isServed ? nil : "hot"))
     }
 
     @Test(

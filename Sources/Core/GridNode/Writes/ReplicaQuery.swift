@@ -161,7 +161,9 @@ struct ReplicaQuery: ~Copyable {
             {
                 let isOfOwner = ownership.table.owns(node, slot) || ownership.ordering.owns(node, slot)
                 poll.queryResults[index].add(
-                    .init(node: node, isOfOwner: isOfOwner, version: version, entry: queryResponse.entry))
+                    .init(
+                        node: node, isOfOwner: isOfOwner, isServed: isOfOwner || queryResponse.isSynced,
+                        version: version, entry: queryResponse.entry))
             }
             return poll.round.isOver
         }

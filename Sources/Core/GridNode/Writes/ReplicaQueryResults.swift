@@ -9,6 +9,8 @@ struct ReplicaQueryResults: Sendable {
     struct Copy: Sendable {
         let node: UInt16
         let isOfOwner: Bool
+        /// Whether the respondent answers reads of the key, as a former owner does until it adopts the asker's placement.
+        let isServed: Bool
         let version: Version
         /// `nil` for a large entry, which has to be fetched.
         let entry: StoredForm?
@@ -33,11 +35,11 @@ struct ReplicaQueryResults: Sendable {
         copies.filter { !isVetoed($0.version) }.max { $0.rank < $1.rank }
     }
 
-    /// The values that owners have to discard before the key counts as absent.
+    /// The values that have to be discarded before the key counts as absent, because clients can read them.
     ///
-    /// A former owner's value is only ignored: it may be the last copy of a hot key, which the handoff has yet to deliver.
+    /// Any other value of a former owner is only ignored: it may be the last copy of a hot key, which the handoff has yet to deliver.
     var outdated: [Copy] {
-        newest != nil ? [] : copies.filter { $0.isOfOwner && $0.entry?.metadata.isTombstone != true }
+        newest != nil ? [] : copies.filter { $0.isServed && $0.entry?.metadata.isTombstone != true }
     }
 
     /// The asker's own version, if it is vetoed and has to be discarded.
