@@ -28,24 +28,31 @@ package final class CommandTally: Sendable {
         let nextSampleAt = Atomic<UInt64>(0)
     }
 
+    /// What the timed calls go into; one lock guards both, since every sample takes it.
+    private struct Timings: Sendable {
+        var ledger: FamilyLedger
+        /// The histogram of each command, indexed like ``rows``.
+        var latencies: [LatencyCounts?]
+    }
+
     let table: CommandTable
     let clock: @Sendable () -> Instant
     /// One for each ``CommandPlace/number``.
     private let rows = InlineArray<336, Row> { _ in Row() }
     /// The error counts; the per-command parts of this value stay empty.
     private let errors = Locked(CommandStatistics())
-    /// The histogram of the timed calls of each command, indexed like ``rows``.
-    private let latencies = Locked([LatencyCounts?]())
     private let isTrackingLatencies = Atomic(true)
-    private let ledger: Locked<FamilyLedger>
+    private let timings: Locked<Timings>
 
     /// Begins to count; `clock` tells how long calls take, and without one they take no time.
     package init(for dialect: ClientDialect, clock: @escaping @Sendable () -> Instant = { .zero }) {
         table = .of(dialect)
         self.clock = clock
-        ledger = Locked(FamilyLedger(of: table, in: dialect))
+        timings = Locked(
+            Timings(
+                ledger: FamilyLedger(of: table, in: dialect),
+                latencies: Array(repeating: nil, count: table.rows.count + 1)))
         precondition(table.rows.count < rows.count, "\(table.rows.count) commands do not fit into the tally")
-        latencies.withLock { [count = rows.count] in $0 = Array(repeating: nil, count: count) }
         for (index, command) in table.rows.enumerated() where command.costsByStoredData {
             rows[Int(CommandPlace(row: index).number)].isAlwaysMeasured.store(true, ordering: .relaxed)
         }
@@ -127,8 +134,7 @@ package final class CommandTally: Sendable {
             }
             rows[number].nextSampleAt.store(end + 1_000_000, ordering: .relaxed)
         }
-        note(nanoseconds, of: command)
-        addToLedger(count, of: command, nanoseconds: nanoseconds)
+        addTimedCalls(count, of: command, nanoseconds: nanoseconds, isSample: true)
         return .nanoseconds(Int64(clamping: total))
     }
 
@@ -137,7 +143,7 @@ package final class CommandTally: Sendable {
     func noteUnmeasuredCall(of command: CommandPlace, lasting duration: Duration) {
         // A difference of one wall-clock tick may stand for any shorter time.
         guard duration > .milliseconds(1) else { return }
-        addToLedger(1, of: command, nanoseconds: duration.wholeNanoseconds)
+        addTimedCalls(1, of: command, nanoseconds: duration.wholeNanoseconds, isSample: false)
     }
 
     /// Counts a call that has ended; returns how long it took.
@@ -145,16 +151,24 @@ package final class CommandTally: Sendable {
         let duration = clock().elapsed(since: start)
         let nanoseconds = duration.wholeNanoseconds
         rows[Int(command.number)].nanoseconds.increase(by: nanoseconds)
-        note(nanoseconds, of: command)
-        addToLedger(1, of: command, nanoseconds: nanoseconds)
+        addTimedCalls(1, of: command, nanoseconds: nanoseconds, isSample: true)
         rows[Int(command.number)].callCount.increase(by: 1)
         return duration
     }
 
-    /// Adds timed calls to the ledger; call it before counting them, or a concurrent reader could take them for untimed calls.
-    private func addToLedger(_ count: UInt64, of command: CommandPlace, nanoseconds: UInt64) {
-        let earlierCount = rows[Int(command.number)].callCount.load(ordering: .relaxed)
-        ledger.withLock { $0.addCalls(count, of: command, nanoseconds: nanoseconds, after: earlierCount) }
+    /// Adds timed calls to the ledger, and a sample to the histogram as well.
+    ///
+    /// Call it before counting them, or a concurrent reader could take them for untimed calls.
+    private func addTimedCalls(_ count: UInt64, of command: CommandPlace, nanoseconds: UInt64, isSample: Bool)
+    {
+        let (number, isTracked) = (Int(command.number), isSample && tracksLatencies)
+        let earlierCount = rows[number].callCount.load(ordering: .relaxed)
+        timings.withLock { timings in
+            timings.ledger.addCalls(count, of: command, nanoseconds: nanoseconds, after: earlierCount)
+            guard isTracked else { return }
+            if case nil = timings.latencies[number] { timings.latencies[number] = LatencyCounts() }
+            timings.latencies[number]?.add(nanoseconds: nanoseconds)
+        }
     }
 
     /// Counts a command that is queued after `MULTI`, and runs later as part of `EXEC`.
@@ -168,30 +182,20 @@ package final class CommandTally: Sendable {
             rows[Int(command.number)].failedCount.increase(by: 1)
         }
         errors.withLock { $0.addErrors(1, of: kind) }
-        ledger.withLock { $0.addError(kind, of: command) }
+        timings.withLock { $0.ledger.addError(kind, of: command) }
     }
 
     /// Begins from zero, except for ``families``.
     package func reset() {
-        ledger.withLock { $0.restart { rows[$0].callCount.exchange(0, ordering: .relaxed) } }
+        timings.withLock { $0.ledger.restart { rows[$0].callCount.exchange(0, ordering: .relaxed) } }
         for index in rows.indices {
             rows[index].nanoseconds.store(0, ordering: .relaxed)
             rows[index].rejectedCount.store(0, ordering: .relaxed)
             rows[index].failedCount.store(0, ordering: .relaxed)
         }
         errors.withLock { $0 = CommandStatistics() }
-        latencies.withLock { $0 = $0.map { _ in nil } }
+        timings.withLock { $0.latencies = $0.latencies.map { _ in nil } }
         sampleAnew()
-    }
-
-    @inline(never)
-    private func note(_ nanoseconds: UInt64, of command: CommandPlace) {
-        guard tracksLatencies else { return }
-        latencies.withLock { latencies in
-            var counts = latencies[Int(command.number)].take() ?? LatencyCounts()
-            counts.add(nanoseconds: nanoseconds)
-            latencies[Int(command.number)] = counts
-        }
     }
 
     // MARK: Any thread
@@ -215,7 +219,7 @@ package final class CommandTally: Sendable {
 
     /// What was counted since the beginning, for metrics.
     package var families: [CommandFamily: FamilyCounts] {
-        ledger.withLock { $0.totals { rows[$0].callCount.load(ordering: .relaxed) } }
+        timings.withLock { $0.ledger.totals { rows[$0].callCount.load(ordering: .relaxed) } }
     }
 
     /// Everything that was counted since the beginning, or since the last ``reset()``.
@@ -229,7 +233,7 @@ package final class CommandTally: Sendable {
                 rejectedCount: rows[number].rejectedCount.load(ordering: .relaxed),
                 failedCount: rows[number].failedCount.load(ordering: .relaxed))
             statistics.add(counts, of: command.name)
-            statistics.latencies[command.name] = latencies.withLock { $0[number] }
+            statistics.latencies[command.name] = timings.withLock { $0.latencies[number] }
         }
         return statistics
     }

@@ -26,11 +26,11 @@ package final class LatencyLog: Sendable {
         set { threshold.store(newValue, ordering: .relaxed) }
     }
 
-    func note(_ duration: Duration, at now: WallTime) {
+    func note(_ duration: Duration, at now: @autoclosure () -> WallTime) {
         let threshold = thresholdInMilliseconds
         guard threshold > 0, duration >= .milliseconds(threshold) else { return }
         let milliseconds = Int64(duration / .milliseconds(1))
-        let second = Int64(now.milliseconds / 1_000)
+        let second = Int64(now().milliseconds / 1_000)
         state.withLock { state in
             state.longest = max(state.longest, milliseconds)
             if let latest = state.samples.last, latest.second == second {

@@ -88,9 +88,10 @@ package final class SlowLog: Sendable {
     private func note(of client: borrowing ClientState, lasting duration: Duration, _ request: () -> Request)
         -> Bool
     {
-        let (start, threshold) = (client.now, thresholdInMicroseconds)
-        guard threshold >= 0, duration >= .microseconds(threshold) else { return false }
-        let (request, address, name) = (request(), client.connection.remoteAddress, client.name)
+        let threshold = thresholdInMicroseconds
+        guard threshold >= 0, duration.wholeNanoseconds / 1_000 >= threshold else { return false }
+        let (start, request) = (client.now, request())
+        let (address, name) = (client.connection.remoteAddress, client.name)
         state.withLock { state in
             state.entries.append(
                 Entry(
