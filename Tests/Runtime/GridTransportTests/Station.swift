@@ -30,13 +30,14 @@ final class Station: Sendable {
 
     init(_ name: String, over carrier: any Carrier) throws {
         loop = EventLoop(name: name)
-        try loop.start()
         let (events, happened) = AsyncStream.makeStream(of: Event.self)
         self.events = events
         guard let loopback = NodeAddress("127.0.0.1:0") else { fatalError("the address is valid") }
         listener = try carrier.listen(at: loopback)
         transport = LinkTransport(
             carrier, on: loop, connectTimeout: .seconds(20), lingerTimeout: .milliseconds(200))
+        // Once the loop runs, only its own thread may make a transport.
+        try loop.start()
         let (loop, transport, listener) = (loop, transport, listener)
         loop.submit {
             transport.onOpened = { happened.yield(.opened($0, transport.provenNames(on: $0))) }
