@@ -8,6 +8,8 @@ package struct DataPlaneConfiguration: Hashable, Sendable {
     package var watermarkInterval: Duration = .milliseconds(10)
     /// How long a write may wait for its copies before it fails.
     package var writeTimeout: Duration = .seconds(1) { didSet { deriveDelays() } }
+    /// How long a node looks for its cluster before it starts one of its own.
+    package var bootstrapTimeout: Duration = .seconds(3)
     /// The longest delay before a read is hedged; the delay is shorter if the first owner usually answers sooner.
     package var hedgeDelay: Duration = .milliseconds(50)
     /// The shortest delay before a read is hedged, however fast the first owner usually answers.

@@ -195,8 +195,10 @@ struct VisibilityTests {
         #expect((isResolved ? 0...15 : 900...915).contains(rest))
     }
 
-    @Test("A message at a node that is joining waits for its placement", arguments: [false, true])
-    func joining(wasAlone: Bool) {
+    @Test(
+        "A message at a node that is joining waits for its placement",
+        arguments: [false, true], [Duration.milliseconds(50), .milliseconds(2_900)])
+    func joining(wasAlone: Bool, for duration: Duration) {
         let (cluster, key) = lazyCluster()
         let subscribers = Subscribers(in: cluster)
         _ = cluster.write("new", key, at: 0)
@@ -204,7 +206,7 @@ struct VisibilityTests {
         cluster.replicas[3].isPlacementDue = wasAlone
 
         publish("a", at: 3, in: cluster)
-        cluster.wire.advance(by: .milliseconds(50))
+        cluster.wire.advance(by: duration)
         #expect(subscribers.messages.isEmpty)
         cluster.place(3, on: 4)
         cluster.replicas[3].isPlacementDue = false
@@ -212,6 +214,21 @@ struct VisibilityTests {
 
         #expect(cluster.read(key, at: 1) == "new")
         #expect((0..<4).map(subscribers.contents) == [["a"], ["a"], ["a"], ["a"]])
+    }
+
+    @Test(
+        "A node that finds no cluster delivers a message to its own subscribers after the bootstrap timeout")
+    func neverPlaced() {
+        let cluster = PlaneCluster(1)
+        let subscribers = Subscribers(in: cluster)
+        cluster.replicas[0].publish(.none)
+
+        publish("a", at: 0, in: cluster)
+        cluster.wire.advance(by: .milliseconds(3_900))
+        #expect(subscribers.messages.isEmpty)
+        cluster.wire.advance(by: .milliseconds(200))
+
+        #expect(subscribers.contents(at: 0) == ["a"])
     }
 
     @Test("A member of an earlier release is not asked, and gets the message")

@@ -43,6 +43,7 @@ extension MemberSettings {
         node.placement = placement
         node.outbox = outbox
         node.dataPlane = dataPlane
+        node.dataPlane.bootstrapTimeout = membership.founderGracePeriod
         node.dataPlane.hedgeDelay = dataPlane.readTimeout / 4
         node.dataPlane.link.maximumPayloadByteCount = 2 * maximumValueByteCount + (1 << 20)
         node.readsFromPrimary = readsFromPrimary

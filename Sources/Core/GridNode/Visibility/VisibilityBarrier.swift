@@ -50,6 +50,7 @@ struct VisibilityBarrier: ~Copyable {
     private var nextRoundAt = Instant.zero
     /// Since when every round has found members with different placements.
     private var disagreesSince: Instant?
+    private var wasJoiningInLastRound = false
     private var requests: [Request] = []
     private var alarm = Instant.distantFuture
 
@@ -176,12 +177,17 @@ struct VisibilityBarrier: ~Copyable {
 
     /// Counts a round, unless the placement is changing; a disagreement that outlasts the write timeout is a fault.
     private mutating func finish(_ round: Round, over rpc: inout PeerRPC, at now: Instant) {
+        let isJoining = isJoining(under: round.local.ownership)
+        // The time for which the node has looked for its cluster does not count against its first placement.
+        if exchange(&wasJoiningInLastRound, with: isJoining), !isJoining { disagreesSince = nil }
         let isAgreed =
-            round.dissenter == nil && !isJoining(under: round.local.ownership)
+            round.dissenter == nil && !isJoining
             && round.local.ownership.ordering.fingerprint == replica.ownership.ordering.fingerprint
         disagreesSince = isAgreed ? nil : disagreesSince ?? now
+        // A node that is refused, or finds no owner, never gets a placement, and must not block its publishers for ever.
+        let timeout = configuration.writeTimeout + (isJoining ? configuration.bootstrapTimeout : .zero)
         // A leaving node does not wait for agreement: its peers drop it from their placement, and it never adopts that one.
-        guard let start = disagreesSince, now < start + configuration.writeTimeout, !replica.isLeaving else {
+        guard let start = disagreesSince, now < start + timeout, !replica.isLeaving else {
             return completedRoundCount += 1
         }
         if let dissenter = round.dissenter { rpc.effects.dissenter = dissenter }
