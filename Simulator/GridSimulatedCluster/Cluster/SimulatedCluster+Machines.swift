@@ -242,7 +242,7 @@ extension SimulatedCluster {
         guard !life.isOver, deadline != life.deadlines[machine.index] else { return }
         life.deadlines[machine.index] = deadline
         // As on a real event loop, a timer that has fired keeps its turn; otherwise a backlog of input could postpone it again and again.
-        if layout.hasLimitedCapacity, life.wakes[machine.index].map({ $0 < now }) == true { return }
+        if life.wakes[machine.index].map({ $0 < now }) == true { return }
         guard let deadline, deadline < .distantFuture else {
             life.wakes[machine.index] = nil
             return alarms.cancel(alarmOwner(life.member, machine))
@@ -260,7 +260,7 @@ extension SimulatedCluster {
     func postponeWakes(of life: MemberLife) {
         for index in life.deadlines.indices {
             let deadline = life.deadlines[index].take()
-            if layout.hasLimitedCapacity { life.wakes[index] = nil }
+            life.wakes[index] = nil
             scheduleWake(of: Machine(index: index), life, at: deadline)
         }
     }
