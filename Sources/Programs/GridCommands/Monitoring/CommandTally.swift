@@ -51,8 +51,8 @@ package final class CommandTally: Sendable {
         timings = Locked(
             Timings(
                 ledger: FamilyLedger(of: table, in: dialect),
-                latencies: Array(repeating: nil, count: table.rows.count + 1)))
-        precondition(table.rows.count < rows.count, "\(table.rows.count) commands do not fit into the tally")
+                latencies: Array(repeating: nil, count: table.placeCount)))
+        precondition(table.placeCount <= rows.count, "\(table.rows.count) commands do not fit into the tally")
         for (index, command) in table.rows.enumerated() where command.costsByStoredData {
             rows[Int(CommandPlace(row: index).number)].isAlwaysMeasured.store(true, ordering: .relaxed)
         }

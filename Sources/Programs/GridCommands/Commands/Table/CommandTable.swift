@@ -18,6 +18,9 @@ package struct CommandTable: Sendable {
     /// The facts about each command that a ``KeyedRun`` needs, stored without references to avoid reference counting.
     let keyedForms: [KeyedForm]
 
+    /// How many values ``CommandPlace/number`` takes: one for each row, and one for an unknown command.
+    var placeCount: Int { rows.count + 1 }
+
     init(_ commands: [CommandSpecification]) {
         let pairs = commands.map { (name: PackedName(known: $0.name), command: $0) }
             .sorted { $0.name < $1.name }
