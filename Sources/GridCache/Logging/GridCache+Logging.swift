@@ -19,7 +19,7 @@ extension GridCache {
 
     /// Starts a member, as ``init(options:)`` does, that passes its events of `logLevel` and above to `log`.
     ///
-    /// `log` is called on the member's threads, so it must not block.
+    /// `log` is called on the member's threads, so it must not block. Warnings about `options` arrive before this returns.
     public convenience init(
         options: Options = Options(), logLevel: Event.Level = .info, log: @escaping @Sendable (Event) -> Void
     ) throws(GridCacheError) {
@@ -27,6 +27,7 @@ extension GridCache {
     }
 
     package convenience init(options: Options, sink: EventHandler) throws(GridCacheError) {
+        for warning in options.exposedSecretWarnings { sink.write(warning) }
         let eventLog = NodeEventLog(sink)
         try self.init(options: options, observer: { eventLog.write($0) })
     }
