@@ -166,8 +166,8 @@ let programs: [Target] = [
     module(
         "Sources/Programs", "GridConfiguration",
         [
-            "GridCommandLine", "GridDocument", "GridIdentity", "GridLink", "GridMembership", "GridNode",
-            "GridPlacement", "GridReplication", "GridSnapshotFormat", "GridStore",
+            "GridCommandLine", "GridDocument", "GridFolder", "GridIdentity", "GridLink", "GridMembership",
+            "GridNode", "GridPlacement", "GridReplication", "GridSnapshotFormat", "GridStore",
         ]),
     .systemLibrary(
         name: "CLua", path: "Sources/Programs/CLua", pkgConfig: "lua5.1",

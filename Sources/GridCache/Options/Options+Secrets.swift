@@ -1,6 +1,6 @@
 internal import GridDriver
+internal import GridFolder
 internal import GridIdentity
-internal import GridRuntime
 
 extension GridCache.Options {
     /// A warning for each secret file that every user may read.

@@ -1,5 +1,6 @@
 private import Glibc
 private import GridDocument
+private import GridFolder
 
 extension SidecarConfiguration {
     /// The settings that name a file with secrets, which must not be world-readable.
@@ -45,11 +46,8 @@ extension SidecarConfiguration {
 
     private func exposure(of path: String) -> ConfigurationProblem? {
         let file = Setting.text(of: path, in: self)
-        var status = stat()
-        // Safe because `stat` does not keep the pointers. A missing file is reported later, when it is read.
-        guard !file.isEmpty, unsafe stat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
-            status.st_mode & S_IROTH != 0
-        else { return nil }
+        // A missing file is reported later, when it is read.
+        guard isWorldReadableFile(file) else { return nil }
         return ConfigurationProblem(
             origin(of: path), path: path,
             "the file '\(file)' is world-readable; run 'chmod o= FILE'"
