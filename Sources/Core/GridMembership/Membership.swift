@@ -150,7 +150,9 @@ package struct Membership: ~Copyable {
         context.finish(into: &effects)
     }
 
-    /// Returns the live members among `ids` from which this node has received no message since `instant`, and probes them.
+    /// Returns the live members among `ids` from which this node has received no message since `instant`, and pings each.
+    ///
+    /// So a member that the next call returns again has failed to answer, however many members there are.
     package mutating func silentMembers(
         among ids: [NodeID], since instant: Instant, at now: Instant, into effects: inout MembershipEffects
     ) -> [NodeID] {
@@ -160,7 +162,7 @@ package struct Membership: ~Copyable {
             guard let place = context.table.place(named: id.name), context.table[place].member.state.isLive,
                 context.table[place].heardAt < instant
             else { return false }
-            prober.probe(place, &context)
+            prober.probeOrPing(place, &context)
             return true
         }
     }

@@ -43,6 +43,27 @@ struct MembershipProbingTests {
         #expect(effects.changes == [.joined(member("b", 2))])
     }
 
+    @Test("Each silent member is pinged once, also if there are more of them than concurrent probes")
+    func manySilentMembers() {
+        let node = started()
+        let others = (2...80).map { member("n\($0)", $0) }
+        for other in others {
+            _ = node.receive(MembershipMessage(sender: other, content: .gossip), at: .zero)
+        }
+
+        let first = node.silentMembers(among: others, since: seconds(1), at: seconds(2))
+        for other in others.dropLast() {
+            _ = node.hearAnswers(to: first.effects, from: other, at: seconds(2))
+        }
+        let second = node.silentMembers(among: others, since: seconds(1), at: seconds(3))
+
+        #expect(first.silent == others.map(\.id))
+        #expect(
+            first.effects.messages.filter(\.message.content.isPing).map(\.destination)
+                == others.map(\.address))
+        #expect(second.silent == [member("n80", 80).id])
+    }
+
     @Test("A member that does not answer is asked through others after half a second and suspected after one")
     func indirectProbe() throws {
         let node = started(knowing: "b", "c", "d", "e", "f")

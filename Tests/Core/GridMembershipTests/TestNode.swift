@@ -66,6 +66,13 @@ final class TestNode {
         return takeEffects()
     }
 
+    func silentMembers(among members: [Member], since start: Instant, at now: Instant)
+        -> (silent: [NodeID], effects: [MembershipEffect])
+    {
+        let silent = membership.silentMembers(among: members.map(\.id), since: start, at: now, into: &effects)
+        return (silent, takeEffects())
+    }
+
     /// Follows the node's own deadlines until `end`.
     func run(until end: Instant) -> [MembershipEffect] {
         var all: [MembershipEffect] = []

@@ -97,6 +97,13 @@ struct Prober {
         ping(for: probe, &context)
     }
 
+    /// Probes the member at `place`; if too many probes are pending, only pings it, so that it is asked in any case.
+    mutating func probeOrPing(_ place: Int, _ context: inout MembershipContext) {
+        probe(place, &context)
+        guard !probes.contains(where: { $0.place == place }) else { return }
+        context.send(.ping(sequence: context.takeSequence()), toMemberAt: place)
+    }
+
     /// Probes the member at `place`, or asks helpers at once if a probe is pending, because its ping was lost with the connection.
     mutating func lostConnection(to place: Int, _ context: inout MembershipContext) {
         guard let index = probes.firstIndex(where: { $0.place == place }) else {
