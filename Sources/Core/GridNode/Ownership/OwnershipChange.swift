@@ -68,9 +68,11 @@ struct OwnershipChange {
         willSend: (Outbox, SlotSet) -> Void = { _, _ in }
     ) -> [Outbox] {
         let isLeaving = new.ordering !== new.table
-        for case let (member, outbox?) in new.outboxes.enumerated() where !new.hasSameHosts(as: old) {
-            outbox.cancelHandoffs(except: new.table.slots(ownedBy: UInt16(member)))
-            outbox.limitPostponement(to: postponedUntil)
+        if !new.hasSameHosts(as: old) {
+            for case let (outbox?, owned) in zip(new.outboxes, new.shares(of: .all)) {
+                outbox.cancelHandoffs(except: owned)
+                outbox.limitPostponement(to: postponedUntil)
+            }
         }
         let none = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
         var (first, later, isPostponed) = (none, none, none.map { _ in isLarge && !isLeaving })
@@ -183,8 +185,9 @@ struct OwnershipChange {
     /// A new owner may have the older value from another member, and the change may be evicted here before the slot is handed
     /// off.
     func rerouteChanges() -> [Outbox] {
+        guard !new.hasSameHosts(as: old) else { return [] }
         var woken: [Outbox] = []
-        for case let former? in old.outboxes where !new.hasSameHosts(as: old) {
+        for case let former? in old.outboxes {
             for (key, slot, version) in former.unconfirmedChanges {
                 woken += newOwners(of: slot).compactMap { new.outboxes[Int($0)] }.filter {
                     $0 !== former
