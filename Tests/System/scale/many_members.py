@@ -12,7 +12,7 @@ from Tests.System.rig.node import LOOPBACK
 from Tests.System.rig.resp import CheckError, ErrorReply
 
 KEY_COUNT, VALUE = 50_000, b"x" * 100
-LONGEST_SECONDS = {"forming": 60, "a join": 15, "a crash": 45}
+LONGEST_SECONDS = {"forming": 60, "a join": 15, "a crash": 22}
 IDLE_SECONDS, MAXIMUM_IDLE_PERCENT = 20, 0.5
 # Asking all members takes about a CPU-second.
 POLL_SECONDS, MAXIMUM_POLL_COUNT = 2, 120
