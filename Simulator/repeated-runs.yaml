@@ -77,6 +77,9 @@ runs:
   - scenario: flapping-switch
     seed: 6
     cause: two suspicions after one outage counted twice, so a node that answered stopped refuting
+  - scenario: loose-plug
+    seed: 12
+    cause: a node refuted a suspicion and never learned that it had been declared dead, so it was held down too late
   - scenario: crash-loop
     seed: 102
     cause: the reset of a connection to a former process counted against the present one

@@ -553,6 +553,7 @@ extension Membership {
                 if isDoubted { suspicions.refutedSharedDoubt(at: context.now) }
                 if previous.state == .dead, !wasBlind, claim.member.id == previous.id {
                     context.hearing.reunited(at: context.now)
+                    if source.isMemberItself { context.report(death: previous, to: claim.member.address) }
                 }
             }
             viewChanged(at: place, from: previous, because: source.reason)

@@ -98,6 +98,16 @@ struct MembershipContext: ~Copyable {
         emit(.send(payload, to: address))
     }
 
+    /// Tells a member that has returned in which incarnation it was dead, so that its ``HoldDown`` counts that death.
+    ///
+    /// The member may not know: if the suspicion reaches it first after an outage, its refutation overrides the death too.
+    mutating func report(death: Member, to address: NodeAddress) {
+        guard configuration.isLifeguardEnabled else { return }
+        var claims = ClaimsWriter()
+        _ = claims.append(MemberClaim(death), byteLimit: configuration.maximumMessageByteCount)
+        send(.gossip, claims, to: address)
+    }
+
     /// How many bytes claims may take in a message of about `byteCount`; contents have up to 300 bytes.
     func claimsByteLimit(within byteCount: Int) -> Int { byteCount - introduction.count - 64 }
 

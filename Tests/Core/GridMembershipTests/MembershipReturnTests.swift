@@ -118,6 +118,29 @@ struct MembershipReturnTests {
         #expect(node.membership.condition.isHeldDown)
     }
 
+    @Test("A node whose refutation overrides its death is told of that death, and stays away after the third")
+    func unnoticedDeaths() {
+        let node = started(knowing: 3)
+        let observer = TestNode(member("b", 2))
+        _ = observer.start(at: .zero)
+        _ = observer.receive(MembershipMessage(sender: node.membership.local, content: .gossip), at: .zero)
+        for round in 0..<3 {
+            #expect(!node.membership.condition.isHeldDown)
+            let now = seconds(Double(10 * round))
+            let death = verdict(.dead, on: node).claims
+            _ = observer.receive(
+                MembershipMessage(sender: member("c", 3), content: .gossip, claims: death), at: now)
+            _ = node.receive(verdict(.suspect, on: node), at: now)
+
+            let refutation = MembershipMessage(sender: node.membership.local, content: .gossip)
+            for (message, destination) in observer.receive(refutation, at: now).messages
+            where destination == node.address {
+                _ = node.receive(message, at: now)
+            }
+        }
+        #expect(node.membership.condition.isHeldDown)
+    }
+
     @Test("An old verdict that somebody repeats does not keep away a node that is answered")
     func replayedVerdict() {
         let node = started(knowing: 3)
