@@ -70,12 +70,13 @@ struct IndexScan {
         while let cursor = next, found.count < Self.entryLimit, bucketCount < Self.bucketLimit {
             next = visitBucket(at: cursor) { reference in
                 if found.isEmpty { found.reserveCapacity(Self.entryLimit + HashBucket.laneCount) }
-                directory.entry(at: reference).prefetchAll()
                 found.append((reference, cursor))
             }
             if let end, let following = next, end <= following { next = nil }
             bucketCount += 1
         }
+        // A prefetch that misses the TLB stalls until the page walk ends. Only in a tight loop do several page walks overlap.
+        for (reference, _) in found { directory.entry(at: reference).prefetchAll() }
         directory.count(ScanEffort(bucketCount: bucketCount, entryCount: found.count))
         return next
     }

@@ -95,6 +95,12 @@ struct RetiredPlaces: ~Copyable {
         unseen.last?.sizeClass == UInt32(truncatingIfNeeded: sizeClass) ? popUnseen() : nil
     }
 
+    /// Calls `body` with each place that no reader can see, and leaves it here.
+    @inline(__always)
+    func forEachUnseen(_ body: (EntryReference) -> Void) {
+        for index in 0..<unseen.count { body(unseen[index].reference) }
+    }
+
     /// The place that the next entry is likely to get.
     var nextUnseen: EntryReference? { unseen.last?.reference }
 

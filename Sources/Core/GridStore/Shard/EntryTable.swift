@@ -362,6 +362,8 @@ struct EntryTable: ~Copyable {
     }
 
     private mutating func freeUnseen() {
+        // Freeing writes to each place, which may have left the CPU cache while it waited for readers.
+        retired.forEachUnseen { [directory] in directory.entry(at: $0).prefetch() }
         while let reference = retired.popUnseen() { arena.free(reference, budget: &budget) }
     }
 
