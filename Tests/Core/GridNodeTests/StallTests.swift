@@ -53,6 +53,35 @@ struct StallTests {
         #expect(cluster.held(key, at: 0) == "501")
     }
 
+    @Test(
+        "After a long pause it does not decide alone while the other owner is slow to answer",
+        arguments: [false, true])
+    func slowOwner(stallsAgain: Bool) {
+        stall(for: .seconds(10))
+        if stallsAgain { stall(for: .milliseconds(400)) }
+        cluster.wire.stations[1].isDeaf = true
+        cluster.wire.advance(by: .seconds(2))
+
+        _ = cluster.begin(incrementing(key), at: 0)
+        cluster.wire.advance(by: .seconds(2))
+
+        #expect(cluster.held(key, at: 0) == "100")
+    }
+
+    @Test(
+        "It decides alone once the other owner has been silent for as long as the pause",
+        arguments: [2, 3_600])
+    func silentOwner(seconds: Int) {
+        stall(for: .seconds(seconds))
+        cluster.wire.stations[1].isDeaf = true
+        cluster.wire.advance(by: .seconds(min(seconds, 30)))
+
+        _ = cluster.begin(incrementing(key), at: 0)
+        cluster.wire.advance(by: .seconds(2))
+
+        #expect(cluster.held(key, at: 0) == "101")
+    }
+
     @Test("It gives up a value whose replacement it has missed and the other owner has evicted")
     func evicted() throws {
         var limits = Outbox.Limits()

@@ -12,8 +12,11 @@ public import Synchronization
 package final class StallWatch: Sendable {
     /// Timers are too coarse to detect a shorter stall.
     private static let leastStall = Duration.milliseconds(12)
-    /// For this long after a stall, an unreachable member is assumed to have only closed its connection.
-    private static let reconnectionTime = Duration.milliseconds(500)
+    /// The recovery lasts as long as the stall, within these bounds in milliseconds.
+    ///
+    /// Meanwhile a member that does not answer is assumed to be reconnecting or busy, and edits wait for it. The longer the stall,
+    /// the more changes this node has missed. A member that is really gone is declared dead, and is then no longer asked.
+    private static let recoveryTimes: ClosedRange<UInt64> = 500...30_000
 
     private let primaryState: PrimaryState
     private let clock: HybridLogicalClock
@@ -53,17 +56,28 @@ package final class StallWatch: Sendable {
         let isSetBack = next != .max && wall.milliseconds + stall / 2 < next
         guard wall.milliseconds >= next || isSetBack else { return }
         if !isSetBack, wall.milliseconds - next >= stall - stall / 6, primaryState.hasRivals {
-            recoveryEnd.store((wall + Self.reconnectionTime).milliseconds, ordering: .releasing)
+            beginRecovery(afterMilliseconds: wall.milliseconds - next + stall / 6, at: wall)
             primaryState.doubt(nil, at: clock.stamp(at: wall))
         }
         // Stored last, so that no other thread passes `isDue` before the slots are in doubt.
         nextNote.store(wall.milliseconds + stall / 6, ordering: .releasing)
     }
 
+    private func beginRecovery(afterMilliseconds length: UInt64, at wall: WallTime) {
+        let end =
+            wall.milliseconds + min(max(length, Self.recoveryTimes.lowerBound), Self.recoveryTimes.upperBound)
+        // A short stall must not end the recovery from a long one.
+        if isRecovering(at: wall) {
+            recoveryEnd.max(end, ordering: .releasing)
+        } else {
+            recoveryEnd.store(end, ordering: .releasing)
+        }
+    }
+
     /// Whether a stall has just ended.
     func isRecovering(at wall: WallTime) -> Bool {
         let end = recoveryEnd.load(ordering: .acquiring)
         // A clock that is set back must not prolong the recovery.
-        return wall.milliseconds < end && end <= (wall + Self.reconnectionTime * 2).milliseconds
+        return wall.milliseconds < end && end - wall.milliseconds <= Self.recoveryTimes.upperBound * 2
     }
 }
