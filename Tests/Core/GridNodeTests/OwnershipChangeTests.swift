@@ -193,6 +193,7 @@ struct OwnershipChangeTests {
 
         _ = change.rerouteChanges()
         change.rerouteMissed()
+        change.forgetMissedOfFormerOwners()
 
         #expect(new.outboxes[1]?.latestChange(of: key) == version)
         #expect(new.outboxes[1]?.missed.slots == SlotSet([KeySlot(of: key.span)]))

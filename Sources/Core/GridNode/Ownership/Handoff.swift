@@ -85,6 +85,22 @@ struct Handoff: Sendable {
         for slot in gained where !kept.contains(slot) { replica.store.forgetEvictions(in: slot) }
         let left = change.departed().filter { leavers.contains(old.table.members[Int($0)].id) }
         replica.recentLeaves.note(change.slots(ownedBy: left), at: new.placedAt.wall)
+        let failed = change.departed(except: leavers)
+        var strays = SlotSet()
+        if !new.hasSameHosts(as: old) {
+            rebalance.note(change, failed: failed, isHandingOff: wasHandingOff, at: now)
+            // The next change may take the owners away on which a restart relies.
+            strays = exchange(&omitted, with: restart == .ofThisNode ? change.lostSlotsWithOwner : SlotSet())
+        }
+        // The vetoes must exist first: data planes answer replica queries by the new ownership as soon as it is published, and a
+        // returned member that got no veto would edit a value whose tombstone this node has evicted.
+        change.rerouteMissed()
+        if !hasLeft, let since = rebalance.missedSince {
+            let held = old.localSlots.union(ownedRecently).union(strays)
+                .union(replica.slots.drainingSlots.subtracting(new.localSlots))
+            let mayVeto = rebalance.slotsWithVeto(synced, under: old, replica)
+            change.noteMissed(held.subtracting(omitted).intersection(mayVeto), since: since)
+        }
         replica.publish(new)
         if !lost.isEmpty, replica.store.isEmpty { replica.slots.disposed(of: .all) }
         if PlantedDefect.earlyCleanup.isPlanted {
@@ -109,26 +125,13 @@ struct Handoff: Sendable {
                 ? replica.store.digests(asOf: WallTime(milliseconds: 0)).filled(among: .all) : SlotSet()
         }
         // What a leaver has given to this node ahead of time may have no other way to those who own it now.
-        var strays = replica.slots.drainingSlots.subtracting(ownedRecently)
-        let failed = change.departed(except: leavers)
-        if !new.hasSameHosts(as: old) {
-            rebalance.note(change, failed: failed, isHandingOff: wasHandingOff, at: now)
-            // The next change may take the owners away on which a restart relies.
-            strays.formUnion(
-                exchange(&omitted, with: restart == .ofThisNode ? change.lostSlotsWithOwner : SlotSet()))
-        }
-        change.rerouteMissed()
+        strays.formUnion(replica.slots.drainingSlots.subtracting(ownedRecently))
+        change.forgetMissedOfFormerOwners()
         if !hasLeft {
-            let (since, mayVeto) = (
-                rebalance.missedSince, rebalance.slotsWithVeto(synced, under: old, replica)
-            )
             effects.wokenOutboxes += change.enqueueHandoffs(
                 ownedRecently: ownedRecently, strays: strays, omitted: omitted, isLarge: isLarge,
                 postponedUntil: now.instant + Self.postponement,
-                returnDueAt: restart == .ofPeer ? now.instant + Self.restartTime : nil
-            ) {
-                if let since { $0.noteMissed($1.intersection(mayVeto), since: since) }
-            }
+                returnDueAt: restart == .ofPeer ? now.instant + Self.restartTime : nil)
             effects.wokenOutboxes += change.enqueueComparisons(after: failed)
         }
         let regained = replica.slots.lapsedSlots.intersection(SlotSet(gained))

@@ -61,11 +61,9 @@ struct OwnershipChange {
     /// `ownedRecently`: slots that this node owned before, or of which it was given something before it had joined, and that may
     /// not have reached those who own them. `strays`: slots of which it was given something without owning them; any owner may lack that.
     /// `omitted`: slots that are not handed off. `returnDueAt`: until when a member that restarts is waited for, if that is the change.
-    /// `willSend` is first told of each outbox, and of the slots that are new to its member.
     func enqueueHandoffs(
         ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet(), omitted: SlotSet = SlotSet(),
-        isLarge: Bool = false, postponedUntil: Instant = .zero, returnDueAt: Instant? = nil,
-        willSend: (Outbox, SlotSet) -> Void = { _, _ in }
+        isLarge: Bool = false, postponedUntil: Instant = .zero, returnDueAt: Instant? = nil
     ) -> [Outbox] {
         let isLeaving = new.ordering !== new.table
         if !new.hasSameHosts(as: old) {
@@ -94,7 +92,6 @@ struct OwnershipChange {
         }
         for case let (member, outbox?) in new.outboxes.enumerated() {
             if isPostponed[member] { outbox.postponeLaterHandoffs(until: postponedUntil) }
-            willSend(outbox, first[member].union(later[member]))
             // A member that does not wait for the reports of former owners would take the silence for the end of the handoff.
             guard let returnDueAt, new.capabilities[member].contains(.handoffReports) else { continue }
             later[member].formUnion(exchange(&first[member], with: SlotSet()))
@@ -121,19 +118,24 @@ struct OwnershipChange {
         }
     }
 
+    /// Records that the new owners of `slots` may have missed the changes after `stamp`.
+    func noteMissed(_ slots: SlotSet, since stamp: HybridTimestamp) {
+        var shares = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
+        for slot in slots.sorted {
+            for owner in newOwners(of: slot) { shares[Int(owner)].insert(slot) }
+        }
+        for (outbox, share) in zip(new.outboxes, shares) { outbox?.noteMissed(share, since: stamp) }
+    }
+
     /// Extends the missed changes of each owner to the slot's new owners, since a handoff may bring them its outdated values.
-    ///
-    /// It also drops the records of members that have lost the slot.
     func rerouteMissed() {
         for case let missed? in old.outboxes.map({ $0?.missed }) where !missed.slots.isEmpty {
-            var shares = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
-            for slot in missed.slots.sorted {
-                for owner in newOwners(of: slot) { shares[Int(owner)].insert(slot) }
-            }
-            for (outbox, share) in zip(new.outboxes, shares) {
-                outbox?.noteMissed(share, since: missed.since)
-            }
+            noteMissed(missed.slots, since: missed.since)
         }
+    }
+
+    /// Drops the records of missed changes for the members that have lost the slot.
+    func forgetMissedOfFormerOwners() {
         for case let (member, outbox?) in new.outboxes.enumerated() where !outbox.missed.slots.isEmpty {
             let others = SlotSet.all.subtracting(new.table.slots(ownedBy: UInt16(member)))
             outbox.forgetMissed(others, evenIfWaiting: true)
