@@ -25,7 +25,7 @@ package struct SlotRemoval: Sendable {
         let (slot, bound, shard) = (slot, bound, store.shard(of: slot))
         var count = 0
         cursor = shard.withLock { state in
-            defer { if count > 0 { state.table.reclaimIfDue() } }
+            defer { if count > 0 { state.table.reclaimColdIfDue() } }
             return IndexScan(of: slot, in: shard.directory).step(from: start, hiding: store.shared.fences) {
                 entry, reference in
                 guard entry.slotIndex == slot.index, bound.map({ entry.version.timestamp.wall < $0 }) ?? true

@@ -330,7 +330,19 @@ struct EntryTable: ~Copyable {
     /// If many places are retired, frees the cached ones and caches those that no reader sees any more.
     @inline(__always)
     mutating func reclaimIfDue() {
-        if retired.isDue || retired.waitingByteCount > settings.retiredLimitInBytes { reclaimSome() }
+        if isReclaimDue { reclaimSome() }
+    }
+
+    /// Like ``reclaimIfDue()``, for a caller that visits each shard rarely: its places have left the CPU cache meanwhile.
+    mutating func reclaimColdIfDue() {
+        guard isReclaimDue else { return }
+        retired.forEachUnseen { [directory] in directory.entry(at: $0).prefetch() }
+        reclaimSome()
+    }
+
+    @inline(__always)
+    private var isReclaimDue: Bool {
+        retired.isDue || retired.waitingByteCount > settings.retiredLimitInBytes
     }
 
     @inline(never)
@@ -362,8 +374,6 @@ struct EntryTable: ~Copyable {
     }
 
     private mutating func freeUnseen() {
-        // Freeing writes to each place, which may have left the CPU cache while it waited for readers.
-        retired.forEachUnseen { [directory] in directory.entry(at: $0).prefetch() }
         while let reference = retired.popUnseen() { arena.free(reference, budget: &budget) }
     }
 
