@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
@@ -63,6 +64,35 @@ struct HandoffTests {
         // Without the poll, as beside members that do not answer it.
         handoff.unsettleEverything(at: start)
         return handoff
+    }
+
+    @Test("A returned member's outdated value is vetoed from the moment when data planes can ask that member")
+    func vetoPrecedesPublication() {
+        var handoff = Handoff(replica: replica, configuration: NodeConfiguration(identity: identity(0)))
+        var effects = NodeEffects()
+        handoff.publish(makeOwnership(local: 0, count: 1), hasLeft: false, at: start, into: &effects)
+        let (key, version) = (bytes("key"), replica.nextVersion(at: start.wall))
+        _ = replica.merge(
+            key: key.span, metadata: EntryMetadata(version: version), stored: key.span, at: start.wall)
+        _ = replica.store.prepareDigests(at: start.wall)
+        replica.store.evict(key.span, upTo: version)
+        let outbox = Outbox(
+            peer: identity(1).node, address: identity(1).address, number: 1, lostAt: version.timestamp)
+        let both = makeOwnership(local: 0, count: 2)
+        let returned = Ownership(
+            table: both.table, localIndex: 0, addresses: both.addresses, outboxes: [nil, outbox])
+        // An observer runs within the publication, where it stands for another thread.
+        let vetoes = Locked<[UInt64]>([])
+        let subscription = replica.changeWatch.subscribe { [replica] _ in
+            let veto = Vetoes(replica: replica).veto(
+                ofKey: key, in: KeySlot(of: key.span), asksOwnersOnly: true)
+            vetoes.withLock { $0.append(veto) }
+        }
+
+        handoff.publish(returned, hasLeft: false, at: moment(after: 20), into: &effects)
+
+        replica.changeWatch.cancel(subscription)
+        #expect(vetoes.withLock { $0.map { $0 >= version.timestamp.packed } } == [true])
     }
 
     @Test("Slots are settled only when nobody has handed anything over for ten seconds")

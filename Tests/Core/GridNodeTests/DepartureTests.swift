@@ -47,7 +47,7 @@ struct DepartureTests {
             table: tables[1], localIndex: 0, addresses: old.addresses, outboxes: old.outboxes,
             ordering: tables[0])
 
-        _ = OwnershipChange(from: old, to: new).enqueueHandoffs()
+        _ = OwnershipChange(from: old, to: new).enqueueHandoffs(of: old.localSlots)
 
         let first = try #require(new.outboxes[2]?.beginComparison()).slots.sorted
         #expect(!first.isEmpty && first.allSatisfy { Array(old.table.owners(of: $0)) == [0, 1] })

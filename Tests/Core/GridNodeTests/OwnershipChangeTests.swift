@@ -106,7 +106,7 @@ struct OwnershipChangeTests {
 
         #expect(change.gained.count == 16_384)
         #expect(change.gained.allSatisfy { !change.isHeldElsewhere($0) })
-        #expect(change.enqueueHandoffs().isEmpty)
+        #expect(change.enqueueHandoffs(of: SlotSet()).isEmpty)
     }
 
     @Test(
@@ -120,11 +120,11 @@ struct OwnershipChangeTests {
         let joined = OwnershipChange(from: .none, to: joiner)
         #expect(joined.gained.count == ownedSlots(joiner, by: [2]))
         #expect(joined.gained.allSatisfy { joined.isHeldElsewhere($0) })
-        #expect(joined.enqueueHandoffs().isEmpty)
+        #expect(joined.enqueueHandoffs(of: SlotSet()).isEmpty)
 
         let change = OwnershipChange(from: old, to: new)
         #expect(change.gained.isEmpty)
-        #expect(change.enqueueHandoffs().map(\.peer) == [node(2)])
+        #expect(change.enqueueHandoffs(of: old.localSlots).map(\.peer) == [node(2)])
         #expect(slotCount(new, 2) == ownedSlots(new, by: [2]))
         #expect(slotCount(new, 1) == 0)
     }
@@ -140,7 +140,7 @@ struct OwnershipChangeTests {
         #expect(change.gained.count == 16_384 - ownedSlots(old, by: [0]))
         // Every slot that it gained was held by the one who is still there.
         #expect(change.gained.allSatisfy { change.isHeldElsewhere($0) })
-        _ = change.enqueueHandoffs()
+        _ = change.enqueueHandoffs(of: old.localSlots)
         #expect(slotCount(new, 1) == ownedSlots(old, by: [0]) - ownedSlots(old, by: [0, 1]))
     }
 
@@ -218,7 +218,7 @@ struct OwnershipChangeTests {
         let change = OwnershipChange(from: old, to: new)
 
         #expect(change.gained.isEmpty)
-        #expect(change.enqueueHandoffs().map(\.peer) == [node(1, epoch: 2)])
+        #expect(change.enqueueHandoffs(of: old.localSlots).map(\.peer) == [node(1, epoch: 2)])
         #expect(slotCount(new, 1) == 16_384)
     }
 
@@ -231,7 +231,7 @@ struct OwnershipChangeTests {
         let new = ownership(of: all, local: node(0))
         let again = OwnershipChange(from: ownership(of: [node(0), node(1)], local: node(0)), to: new)
 
-        _ = again.enqueueHandoffs()
+        _ = again.enqueueHandoffs(of: .all)
 
         #expect(slotCount(new, 1) == 0)
         #expect(slotCount(new, 2) == ownedSlots(new, by: [2]))
@@ -250,7 +250,7 @@ struct OwnershipChangeTests {
         }
         let change = OwnershipChange(from: old, to: new)
 
-        _ = change.enqueueHandoffs(ownedRecently: lost)
+        _ = change.enqueueHandoffs(of: old.localSlots.union(lost))
 
         let gainedFromLocal = change.newOwnerCount(of: 3) { Array(old.table.owners(of: $0)) == [0] }
         #expect(lost.count > 1_000)

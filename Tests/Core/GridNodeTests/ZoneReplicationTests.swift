@@ -212,7 +212,8 @@ struct ZoneReplicationTests {
         for number in 0..<6 {
             let old = makeOwnership(local: number, count: 6, replicaCount: 3, zones: zones)
             let new = makeOwnership(local: number, count: 7, replicaCount: 3, replacing: old, zones: zones)
-            _ = OwnershipChange(from: old, to: new).enqueueHandoffs(postponedUntil: .zero + .seconds(3))
+            _ = OwnershipChange(from: old, to: new).enqueueHandoffs(
+                of: old.localSlots, postponedUntil: .zero + .seconds(3))
             let outbox = try #require(new.outboxes[6])
             offered.append(outbox.beginComparison(at: .zero)?.slots.count ?? 0)
             if number < 3 { #expect(outbox.beginComparison(at: .zero + .seconds(3))?.slots.isEmpty == false) }

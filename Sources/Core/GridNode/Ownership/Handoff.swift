@@ -92,14 +92,16 @@ struct Handoff: Sendable {
             // The next change may take the owners away on which a restart relies.
             strays = exchange(&omitted, with: restart == .ofThisNode ? change.lostSlotsWithOwner : SlotSet())
         }
-        // The vetoes must exist first: data planes answer replica queries by the new ownership as soon as it is published, and a
-        // returned member that got no veto would edit a value whose tombstone this node has evicted.
+        if old.localIndex == nil { ownedRecently = slotsFilled(before: new, at: now.wall) }
+        // What a leaver has given to this node ahead of time may have no other way to those who own it now.
+        strays.formUnion(replica.slots.drainingSlots.subtracting(new.localSlots).subtracting(ownedRecently))
+        let held = old.localSlots.union(ownedRecently).union(strays).subtracting(omitted)
+        // The vetoes must exist first, because data planes use the new ownership as soon as it is published. Without a veto, a
+        // replica query would accept a returned member's value whose replacement this node has evicted.
         change.rerouteMissed()
         if !hasLeft, let since = rebalance.missedSince {
-            let held = old.localSlots.union(ownedRecently).union(strays)
-                .union(replica.slots.drainingSlots.subtracting(new.localSlots))
             let mayVeto = rebalance.slotsWithVeto(synced, under: old, replica)
-            change.noteMissed(held.subtracting(omitted).intersection(mayVeto), since: since)
+            change.noteMissed(held.intersection(mayVeto), since: since)
         }
         replica.publish(new)
         if !lost.isEmpty, replica.store.isEmpty { replica.slots.disposed(of: .all) }
@@ -116,27 +118,17 @@ struct Handoff: Sendable {
                 .intersection(SlotSet(gained)))
         if !new.hasSameHosts(as: old) { beginSettling(at: now.instant) }
         effects.ownership = new
-        if old.localIndex == nil {
-            let isKnown =
-                new.table.members.count > 1
-                && replica.store.prepareDigests(entryBudget: 100_000, at: now.wall)
-            ownedRecently =
-                isKnown
-                ? replica.store.digests(asOf: WallTime(milliseconds: 0)).filled(among: .all) : SlotSet()
-        }
-        // What a leaver has given to this node ahead of time may have no other way to those who own it now.
-        strays.formUnion(replica.slots.drainingSlots.subtracting(ownedRecently))
         change.forgetMissedOfFormerOwners()
         if !hasLeft {
             effects.wokenOutboxes += change.enqueueHandoffs(
-                ownedRecently: ownedRecently, strays: strays, omitted: omitted, isLarge: isLarge,
-                postponedUntil: now.instant + Self.postponement,
+                of: held, strays: strays, isLarge: isLarge, postponedUntil: now.instant + Self.postponement,
                 returnDueAt: restart == .ofPeer ? now.instant + Self.restartTime : nil)
             effects.wokenOutboxes += change.enqueueComparisons(after: failed)
         }
         let regained = replica.slots.lapsedSlots.intersection(SlotSet(gained))
         if !regained.isEmpty { effects.wokenOutboxes += new.enqueue(new.shares(of: regained), for: .doubt) }
         ownedRecently.formUnion(strays.union(new.localSlots))
+        // This must follow the publication, because writes go on entering the former outboxes until then.
         effects.wokenOutboxes += change.rerouteChanges() + change.rerouteCarried(by: replica, at: now.wall)
         if new.hosts.count > 1, exchange(&hasDiscardedAll, with: false) { unsettleEverything(at: now) }
         poll = HandoffPoll(new, at: now.instant)
@@ -316,6 +308,13 @@ struct Handoff: Sendable {
         let (statistics, plane) = (replica.store.statistics, configuration.dataPlane)
         return statistics.arenaByteCount > plane.handoffBytesPerSecond
             || statistics.liveEntryCount > plane.handoffEntriesPerSecond
+    }
+
+    /// The slots in which this node has entries before its `first` placement; none if it is alone, or has too many to tell quickly.
+    private func slotsFilled(before first: Ownership, at wall: WallTime) -> SlotSet {
+        guard first.table.members.count > 1, replica.store.prepareDigests(entryBudget: 100_000, at: wall)
+        else { return SlotSet() }
+        return replica.store.digests(asOf: WallTime(milliseconds: 0)).filled(among: .all)
     }
 
     private var isSynced: Bool { replica.slots.syncedCount == replica.slots.ownedCount }

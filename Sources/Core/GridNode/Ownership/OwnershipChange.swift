@@ -58,12 +58,11 @@ struct OwnershipChange {
     /// `postponedUntil`, and longer if the new owner says so. A node that leaves may run out of time, so it begins with the slots
     /// of which no owner stays. No member is sent the rest of a slot that it has lost meanwhile.
     ///
-    /// `ownedRecently`: slots that this node owned before, or of which it was given something before it had joined, and that may
-    /// not have reached those who own them. `strays`: slots of which it was given something without owning them; any owner may lack that.
-    /// `omitted`: slots that are not handed off. `returnDueAt`: until when a member that restarts is waited for, if that is the change.
+    /// `held`: the slots whose new owners get this node's entries. `strays`: slots of which it was given something without owning
+    /// them; any owner may lack that. `returnDueAt`: until when a member that restarts is waited for, if that is the change.
     func enqueueHandoffs(
-        ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet(), omitted: SlotSet = SlotSet(),
-        isLarge: Bool = false, postponedUntil: Instant = .zero, returnDueAt: Instant? = nil
+        of held: SlotSet, strays: SlotSet = SlotSet(), isLarge: Bool = false, postponedUntil: Instant = .zero,
+        returnDueAt: Instant? = nil
     ) -> [Outbox] {
         let isLeaving = new.ordering !== new.table
         if !new.hasSameHosts(as: old) {
@@ -74,7 +73,7 @@ struct OwnershipChange {
         }
         let none = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
         var (first, later, isPostponed) = (none, none, none.map { _ in isLarge && !isLeaving })
-        for slot in old.localSlots.union(ownedRecently).union(strays).subtracting(omitted).sorted {
+        for slot in held.sorted {
             let formerOwners = old.table.owners(of: slot)
             let isFirst =
                 formerOwners.first { laterIndexes[Int($0)] != nil } == old.localIndex
