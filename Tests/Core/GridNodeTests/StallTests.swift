@@ -53,33 +53,90 @@ struct StallTests {
         #expect(cluster.held(key, at: 0) == "501")
     }
 
-    @Test(
-        "After a long pause it does not decide alone while the other owner is slow to answer",
-        arguments: [false, true])
-    func slowOwner(stallsAgain: Bool) {
-        stall(for: .seconds(10))
-        if stallsAgain { stall(for: .milliseconds(400)) }
+    /// Increments the key while the other owner does not answer; returns whether that timed out.
+    private func incrementTimesOut(_ key: [UInt8]) -> Bool {
         cluster.wire.stations[1].isDeaf = true
+        let operation = cluster.begin(incrementing(key), at: 0)
         cluster.wire.advance(by: .seconds(2))
-
-        _ = cluster.begin(incrementing(key), at: 0)
-        cluster.wire.advance(by: .seconds(2))
-
-        #expect(cluster.held(key, at: 0) == "100")
+        guard case .failed(.timedOut) = cluster.answer(to: operation, at: 0) else { return false }
+        return true
     }
 
     @Test(
-        "It decides alone once the other owner has been silent for as long as the pause",
-        arguments: [2, 3_600])
+        "An edit times out while the other owner is slow to answer, however short the pause was",
+        arguments: [400, 10_000], [0, 25])
+    func slowOwner(milliseconds: Int, secondsLater: Int) {
+        stall(for: .milliseconds(milliseconds))
+        cluster.wire.advance(by: .seconds(secondsLater))
+
+        #expect(incrementTimesOut(key))
+        #expect(cluster.held(key, at: 0) == "100")
+    }
+
+    @Test("It does not stand in for the only other owner either")
+    func standIn() {
+        let key = cluster.key(ownedBy: [1, 0])
+        cluster.plant("100", key, at: 0, age: .seconds(60))
+        stall(for: .seconds(1))
+
+        #expect(incrementTimesOut(key))
+        #expect(cluster.held(key, at: 0) == "100")
+    }
+
+    @Test("It does not insist on its own copy while the other owners still consider it dead")
+    func stillDead() {
+        let cluster = PlaneCluster(3)
+        let key = cluster.key(ownedBy: [2, 0])
+        cluster.warmUp()
+        // The others have deleted the key, and evicted the tombstone.
+        cluster.plant("100", key, at: 2, age: .seconds(60))
+        for number in 0..<2 { cluster.place(number, on: 2) }
+        let (stalls, wall) = (cluster.replicas[2].stalls, cluster.wire.moment(of: 2).wall)
+        stalls.begin(for: DataPlaneConfiguration(), at: wall - .seconds(10))
+        stalls.noteRunning(at: wall)
+
+        cluster.wait(for: incrementing(key), at: 2)
+
+        #expect(cluster.held(key, at: 0) == "1")
+    }
+
+    @Test("It decides alone once the other owner is declared dead")
+    func deadOwner() {
+        stall(for: .seconds(10))
+        cluster.place(0, on: 1)
+
+        #expect(!incrementTimesOut(key))
+        #expect(cluster.held(key, at: 0) == "101")
+    }
+
+    @Test("It stops waiting for the other owner once that has delivered its changes")
+    func caughtUp() {
+        stall(for: .seconds(10))
+        cluster.wire.advance(by: .milliseconds(10))
+        cluster.wait(for: incrementing(key), at: 0)
+        // The primary has to ask for a key that it has evicted.
+        cluster.evict(key, at: 0)
+
+        #expect(!incrementTimesOut(key))
+    }
+
+    @Test(
+        "It takes an owner that stays silent for 30 s as cut off, and decides alone", arguments: [2, 3_600])
     func silentOwner(seconds: Int) {
         stall(for: .seconds(seconds))
-        cluster.wire.stations[1].isDeaf = true
-        cluster.wire.advance(by: .seconds(min(seconds, 30)))
+        cluster.wire.advance(by: .seconds(30))
 
-        _ = cluster.begin(incrementing(key), at: 0)
-        cluster.wire.advance(by: .seconds(2))
-
+        #expect(!incrementTimesOut(key))
         #expect(cluster.held(key, at: 0) == "101")
+    }
+
+    @Test("A clock that is set back does not prolong the wait")
+    func setBack() {
+        stall(for: .seconds(10))
+        let (stalls, wall) = (cluster.replicas[0].stalls, cluster.wire.moment(of: 0).wall)
+
+        #expect(stalls.isRecovering(at: wall - .milliseconds(10)))
+        #expect(!stalls.isRecovering(at: wall - .seconds(20)))
     }
 
     @Test("It gives up a value whose replacement it has missed and the other owner has evicted")

@@ -12,11 +12,11 @@ public import Synchronization
 package final class StallWatch: Sendable {
     /// Timers are too coarse to detect a shorter stall.
     private static let leastStall = Duration.milliseconds(12)
-    /// The recovery lasts as long as the stall, within these bounds in milliseconds.
+    /// A member that has failed is declared dead well within this time.
     ///
-    /// Meanwhile a member that does not answer is assumed to be reconnecting or busy, and edits wait for it. The longer the stall,
-    /// the more changes this node has missed. A member that is really gone is declared dead, and is then no longer asked.
-    private static let recoveryTimes: ClosedRange<UInt64> = 500...30_000
+    /// One that is alive and still does not answer is cut off from this node, which then stays available as in any partition.
+    private static let longestRecovery = Duration.seconds(30)
+    private static let clockTolerance = Duration.seconds(1)
 
     private let primaryState: PrimaryState
     private let clock: HybridLogicalClock
@@ -24,7 +24,8 @@ package final class StallWatch: Sendable {
     @usableFromInline let nextNote = Atomic(UInt64.max)
     /// The shortest pause that counts as a stall, in milliseconds.
     private let shortestStall = Atomic<UInt64>(0)
-    private let recoveryEnd = Atomic<UInt64>(0)
+    /// The wall clock time, in milliseconds, at which the latest stall ended; zero before the first.
+    private let stallEnd = Atomic<UInt64>(0)
 
     init(_ primaryState: PrimaryState, _ clock: HybridLogicalClock) {
         self.primaryState = primaryState
@@ -56,28 +57,21 @@ package final class StallWatch: Sendable {
         let isSetBack = next != .max && wall.milliseconds + stall / 2 < next
         guard wall.milliseconds >= next || isSetBack else { return }
         if !isSetBack, wall.milliseconds - next >= stall - stall / 6, primaryState.hasRivals {
-            beginRecovery(afterMilliseconds: wall.milliseconds - next + stall / 6, at: wall)
+            stallEnd.store(wall.milliseconds, ordering: .releasing)
             primaryState.doubt(nil, at: clock.stamp(at: wall))
         }
         // Stored last, so that no other thread passes `isDue` before the slots are in doubt.
         nextNote.store(wall.milliseconds + stall / 6, ordering: .releasing)
     }
 
-    private func beginRecovery(afterMilliseconds length: UInt64, at wall: WallTime) {
-        let end =
-            wall.milliseconds + min(max(length, Self.recoveryTimes.lowerBound), Self.recoveryTimes.upperBound)
-        // A short stall must not end the recovery from a long one.
-        if isRecovering(at: wall) {
-            recoveryEnd.max(end, ordering: .releasing)
-        } else {
-            recoveryEnd.store(end, ordering: .releasing)
-        }
-    }
-
-    /// Whether a stall has just ended.
+    /// Whether a stall has ended so recently that a member which does not answer may only be reconnecting or busy.
     func isRecovering(at wall: WallTime) -> Bool {
-        let end = recoveryEnd.load(ordering: .acquiring)
-        // A clock that is set back must not prolong the recovery.
-        return wall.milliseconds < end && end - wall.milliseconds <= Self.recoveryTimes.upperBound * 2
+        let end = stallEnd.load(ordering: .acquiring)
+        guard end != 0 else { return false }
+        // Another thread may have read the clock just before the stall was noted. An even earlier time means that the clock was
+        // set back, which must not prolong the recovery.
+        return wall.milliseconds < end
+            ? end - wall.milliseconds <= Self.clockTolerance.wholeMilliseconds
+            : wall.milliseconds - end < Self.longestRecovery.wholeMilliseconds
     }
 }

@@ -307,8 +307,10 @@ struct ReplicaQuery: ~Copyable {
         timetable.skip { [polls] in !polls.contains($0) }
         let ownership = poll.round.ownership
         var forwarded = poll.forwarded
-        if poll.reason == .takeover || poll.reason == .standIn, !poll.isFetch, !forwarded.options.insists,
-            let dispute = poll.tally.dispute
+        let isBehind = mayHaveMissedChanges(for: forwarded, at: now.wall)
+        // A respondent that still considers this node dead has no veto against its copy, so a node that is behind cannot insist.
+        if poll.reason == .takeover || poll.reason == .standIn, !poll.isFetch,
+            !forwarded.options.insists || isBehind, let dispute = poll.tally.dispute
         {
             rpc.effects.dissenter = ownership.addresses[Int(dispute.node)]
             guard dispute.isConfirmed, ownership === replica.ownership else {
@@ -331,11 +333,7 @@ struct ReplicaQuery: ~Copyable {
         }
         if case .copying(let answer) = poll.reason { return .answer(forwarded, .decided(answer)) }
         guard !poll.isFetch else { return .retry(forwarded, after: .again) }
-        // After a pause of this node the others may have closed their connections, and only they know what changed meanwhile.
-        let isHasty =
-            !poll.round.missed.isEmpty && !forwarded.operation.isBlind
-            && replica.stalls.isRecovering(at: now.wall)
-        guard isCurrent, !isHasty else { return .retry(forwarded, after: .again) }
+        guard isCurrent, !isBehind || hasHeardOwners(poll) else { return .retry(forwarded, after: .again) }
         let lacksEntry = zip(poll.queryRequests, poll.queryResults).contains {
             $0.wantsEntry && $0.known == nil && $1.newest?.entry == nil
         }
@@ -351,6 +349,19 @@ struct ReplicaQuery: ~Copyable {
                 && ($1.newest?.entry?.metadata.isLive(at: now.wall) ?? ($0.known?.standsForLoss == false))
         }.map(\.0.key)
         return .decide(forwarded, after: findings)
+    }
+
+    /// Whether the request depends on entries that other members may have changed while this node was paused.
+    private func mayHaveMissedChanges(for forwarded: ForwardedRequest, at wall: WallTime) -> Bool {
+        replica.stalls.isRecovering(at: wall) && !forwarded.operation.isBlind
+            && !forwarded.slots.allSatisfy(replica.primaryState.confirmed.contains)
+    }
+
+    /// Whether every respondent has answered; a stand-in does not ask the primary, and so needs a third owner.
+    private func hasHeardOwners(_ poll: Poll) -> Bool {
+        poll.round.missed.isEmpty
+            && (poll.reason != .standIn
+                || poll.round.ownership.otherOwners(of: poll.forwarded.slot).count > 1)
     }
 
     /// Decides how a request goes on when no respondent has its entry, but a member that did not answer may have it.
