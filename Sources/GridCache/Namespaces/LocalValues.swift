@@ -85,13 +85,11 @@ struct LocalValues: ~Copyable, Sendable {
         named name: Span<UInt8>, _ fingerprint: KeyFingerprint, unless known: Version?,
         into bytes: inout [UInt8]?
     ) -> Bool {
-        let now = isClockReal ? nil : cache.clock.simulatedNow
-        func hasPassed(_ time: WallTime) -> Bool { now.map { time <= $0.wall } ?? replica.hasPassed(time) }
         var isDue = false
         let isFound = replica.copyNearestValue(
             forKey: name, fingerprint, unless: known, into: &bytes,
-            at: now?.instant ?? SystemClock().coarseMonotonic,
-            hasPassed: hasPassed
+            at: simulatedNow?.instant ?? SystemClock().coarseMonotonic,
+            hasPassed: { hasPassed($0) }
         ) { expiry in
             let time = WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead))
             guard hasPassed(time) else { return false }
@@ -102,7 +100,16 @@ struct LocalValues: ~Copyable, Sendable {
         return isFound && !isDue
     }
 
+    @inline(__always)
+    private var simulatedNow: Moment? { isClockReal ? nil : cache.clock.simulatedNow }
+
+    @inline(__always)
+    private func hasPassed(_ time: WallTime) -> Bool {
+        simulatedNow.map { time <= $0.wall } ?? replica.hasPassed(time)
+    }
+
     /// Whether values of this length are kept at all.
+    @inline(__always)
     private func keeps(byteCount: Int) -> Bool {
         byteCount >= decoder.minimumKeptByteCount && sharing.load(ordering: .relaxed) != .never
     }
