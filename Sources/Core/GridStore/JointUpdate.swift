@@ -112,7 +112,7 @@ package struct JointUpdate {
                                 bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
                             return
                         }
-                        _ = shard.put(bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
+                        shard.restore(bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
                     }
                 }
                 try lockedShards.withShard(store.shard(of: update.slot).number) {

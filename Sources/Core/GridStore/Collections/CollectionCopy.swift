@@ -16,7 +16,7 @@ package struct CollectionCopy: Sendable {
         let stored: [UInt8]? = ByteView.lend(bytes.span) { view in
             guard var body = CollectionBody(kind, flat: view) else { return nil }
             if let now, body.header.hasExpiries { _ = body.expireFields(at: now) }
-            return body.withStoredForm(hasJournal: false, limit: .max / 256) { $0.copy }
+            return StoredCollection(body, hasJournal: false, limit: .max / 256).bytes
         }
         guard let stored else { return nil }
         self.kind = kind
@@ -49,7 +49,7 @@ package struct CollectionCopy: Sendable {
             effects = editor.effects ?? []
             editor.body.forgetRemovalsIfDue(upTo: .max)
             if !editor.body.saveInPlace(hasJournal: false) {
-                replacement = editor.body.withStoredForm(hasJournal: false, limit: .max / 256) { $0.copy }
+                replacement = StoredCollection(editor.body, hasJournal: false, limit: .max / 256).bytes
             }
             return result
         }

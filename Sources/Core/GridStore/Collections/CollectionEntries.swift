@@ -150,7 +150,7 @@ extension Shard {
     @inline(__always)
     mutating func withCollection<Value>(
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ bytes: Span<UInt8> = Span(), at now: WallTime,
-        _ body: (HeldCollection, ByteView, inout Shard) throws(StoreError) -> Value
+        _ body: (consuming HeldCollection, ByteView, inout Shard) throws(StoreError) -> Value
     ) throws(StoreError) -> Value {
         try withCollection(
             at: location(of: key, fingerprint), key, fingerprint, bytes, at: now, body)
@@ -160,7 +160,8 @@ extension Shard {
     fileprivate mutating func withCollection<Value>(
         at location: HashIndex.Location?, _ key: Span<UInt8>, _ fingerprint: KeyFingerprint,
         _ bytes: Span<UInt8>,
-        at now: WallTime, _ body: (HeldCollection, ByteView, inout Shard) throws(StoreError) -> Value
+        at now: WallTime,
+        _ body: (consuming HeldCollection, ByteView, inout Shard) throws(StoreError) -> Value
     ) throws(StoreError) -> Value {
         try ByteView.lend(key) { key in
             ByteView.lend(bytes) { bytes in
@@ -173,33 +174,28 @@ extension Shard {
 }
 
 extension Entry {
-    /// The collection that the entry holds; it is not copied, and the shard must stay locked while it is used.
-    @inline(__always)
-    func collectionBody() -> CollectionBody? {
-        guard let kind = collectionKind else { return nil }
-        // Safe because the lock keeps the bytes in place and gives this thread exclusive access to them.
-        let bytes = unsafe UnsafeMutableRawBufferPointer(mutating: UnsafeRawBufferPointer(storedBytes))
-        return unsafe CollectionBody.stored(kind, in: bytes)
-    }
-
     /// Calls `body` with a collection in the form that is sent to peers; its shard must be locked.
     @inline(never)
     func visitCollection<Result>(_ extent: CollectionExtent, _ body: (Span<UInt8>) -> Result) -> Result {
         // Safe because the lock keeps the bytes in place.
         let stored = unsafe storedBytes
         guard unsafe stored[0] == CollectionForm.paged.rawValue else { return body(unsafe stored.span) }
-        guard extent != .outline, let collection = collectionBody() else { return body(Span()) }
+        let bytes = extent == .outline ? [] : withCollection { $0.sentForm(extent, of: version) } ?? []
+        return body(bytes.span)
+    }
+}
+
+extension CollectionBody {
+    /// A patch up to `version`, the flat form, or nothing, as `extent` asks.
+    fileprivate func sentForm(_ extent: CollectionExtent, of version: Version) -> [UInt8] {
         var patch: [UInt8]?
         switch extent {
-        case .changes(let base), .brief(let base?): patch = collection.patch(from: base, to: version)
+        case .changes(let base), .brief(let base?): patch = self.patch(from: base, to: version)
         case .whole, .outline, .brief(nil): break
         }
-        if case .brief = extent,
-            patch?.count ?? collection.header.elements.byteCount > CollectionExtent.briefByteCount
-        {
-            return body(Span())
+        if case .brief = extent, patch?.count ?? header.elements.byteCount > CollectionExtent.briefByteCount {
+            return []
         }
-        let bytes = patch ?? collection.flatForm
-        return body(bytes.span)
+        return patch ?? flatForm
     }
 }

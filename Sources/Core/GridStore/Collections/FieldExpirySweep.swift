@@ -39,7 +39,7 @@ struct FieldExpirySweep {
         while let (entry, _) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
             result.visitedCount += 1
             guard entry.collectionKind == .hash, entry.isLive(at: now),
-                let expiry = entry.collectionBody()?.earliestExpiry
+                let expiry = entry.withCollection({ $0.earliestExpiry }) ?? nil
             else { continue }
             guard expiry <= now.milliseconds else {
                 next = min(next, expiry)

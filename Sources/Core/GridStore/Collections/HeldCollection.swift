@@ -5,7 +5,10 @@ import GridVersioning
 /// The entry of one key in a locked shard, as a collection that is worked on and stored again.
 ///
 /// A collection is changed where it lies. Readers without the lock look only at its key and flags, which stay.
-struct HeldCollection {
+///
+/// Memory safety: storing may move or free the entry. So every method that stores consumes this value, with its view of the entry, and
+/// the collection that it stores.
+struct HeldCollection: ~Copyable {
     let fingerprint: KeyFingerprint
     let now: WallTime
     /// Whether other owners are sent the changes.
@@ -30,7 +33,7 @@ struct HeldCollection {
     // MARK: Operations
 
     /// Carries out an operation; the key must hold nothing live, or a collection of its kind, unless it is replaced.
-    func carryOut(
+    consuming func carryOut(
         _ head: OperationHead?, _ operand: ByteView, _ change: CollectionChange, in shard: inout Shard
     ) throws(StoreError)
         -> CollectionReport
@@ -54,7 +57,7 @@ struct HeldCollection {
             location?.entry.noteUse()
             // A trial is rolled back, but may have moved records, so the header has to be saved.
             if hasExpired || isInPlace && run.head.code == .trial, let held = location?.entry.metadata {
-                try store(&editor.body, held.version, held.expiry, in: &shard)
+                try store(editor.body, held.version, held.expiry, in: &shard)
             }
             return CollectionReport(result: result)
         }
@@ -62,17 +65,17 @@ struct HeldCollection {
         if let held, let effects = editor.effects {
             ByteView.lend(effects.span) { note($0, from: held, to: version, in: &editor.body) }
         }
-        try store(&editor.body, version, change.expiry, in: &shard)
+        try store(editor.body, version, change.expiry, in: &shard)
         return CollectionReport(result: result, version: version)
     }
 
     /// Removes up to `limit` expired fields of a hash; returns whether more are due.
-    func expireFields(limit: Int, in shard: inout Shard) throws(StoreError) -> Bool {
-        guard let held = location?.entry.metadata, var body = location?.entry.collectionBody(),
+    consuming func expireFields(limit: Int, in shard: inout Shard) throws(StoreError) -> Bool {
+        guard let held = location?.entry.metadata, var body = location?.entry.body,
             expireFields(of: &body, limit: limit, in: &shard)
         else { return false }
         let hasMore = body.earliestExpiry ?? .max <= now.milliseconds
-        try store(&body, held.version, held.expiry, in: &shard)
+        try store(body, held.version, held.expiry, in: &shard)
         return hasMore
     }
 
@@ -95,11 +98,13 @@ struct HeldCollection {
     }
 
     /// Gives the live collection a new version and expiry.
-    func changeExpiry(to expiry: WallTime?, version: Version, in shard: inout Shard) throws(StoreError) {
-        guard let entry = location?.entry, var body = entry.collectionBody() else { return }
+    consuming func changeExpiry(to expiry: WallTime?, version: Version, in shard: inout Shard)
+        throws(StoreError)
+    {
+        guard let entry = location?.entry, var body = entry.body else { return }
         body.header.inheritedExpiry = InheritedExpiry()
         note(.empty, from: entry.version, to: version, in: &body)
-        try store(&body, version, expiry, in: &shard)
+        try store(body, version, expiry, in: &shard)
     }
 
     private func note(
@@ -113,7 +118,7 @@ struct HeldCollection {
     @inline(__always)
     private func body(for head: OperationHead, stamp: UInt64, in shard: inout Shard) -> CollectionBody {
         guard head.code != .replace, let entry = location?.entry, entry.collectionKind == head.kind,
-            !entry.isExpired(at: now), stamp > 0 || !entry.isTombstone, let body = entry.collectionBody()
+            !entry.isExpired(at: now), stamp > 0 || !entry.isTombstone, let body = entry.body
         else { return CollectionBody(head.kind, base: stamp, floor: floor(below: stamp, in: &shard)) }
         return body
     }
@@ -140,20 +145,12 @@ struct HeldCollection {
     }
 
     /// Drops the removal records up to a packed timestamp and frees their memory; the elements and the version do not change.
-    func forgetRemovals(upTo stamp: UInt64, in shard: inout Shard) throws(StoreError) {
-        guard let entry = location?.entry, var body = entry.collectionBody() else { return }
-        let (metadata, count) = (entry.metadata, body.header.removalCount)
+    consuming func forgetRemovals(upTo stamp: UInt64, in shard: inout Shard) throws(StoreError) {
+        guard let location, var body = location.entry.body else { return }
+        let (metadata, count) = (location.entry.metadata, body.header.removalCount)
         body.forgetRemovals(upTo: stamp)
-        guard body.header.removalCount < count else { return noteRemovals(at: location, in: &shard) }
-        try storeAnew(&body, metadata.version, metadata.expiry, in: &shard)
-    }
-
-    /// Marks the entry's page for the ``RemovalSweep``.
-    @inline(never)
-    private func noteRemovals(at location: HashIndex.Location?, in shard: inout Shard) {
-        guard let location else { return }
-        shard.table.noteRemovals(at: location)
-        shard.table.shared.horizon.noteRemovals()
+        guard body.header.removalCount < count else { return shard.table.note(body.chores, at: location) }
+        try storeAnew(body, metadata.version, metadata.expiry, in: &shard)
     }
 
     /// The floor of a new collection, which keeps the key's earlier elements out, even at an owner that has not received a flush yet.
@@ -168,7 +165,8 @@ struct HeldCollection {
     // MARK: Merging
 
     /// Merges a collection of another owner, in its flat form or as a patch.
-    func merge(_ bytes: ByteView, _ metadata: EntryMetadata, in shard: inout Shard) throws(StoreError)
+    consuming func merge(_ bytes: ByteView, _ metadata: EntryMetadata, in shard: inout Shard)
+        throws(StoreError)
         -> MergeOutcome
     {
         guard let kind = metadata.collectionKind, !bytes.isEmpty else { return .superseded }
@@ -190,32 +188,35 @@ struct HeldCollection {
             else {
                 return .superseded
             }
-            try store(&body, metadata.version, metadata.expiry, in: &shard)
+            try store(body, metadata.version, metadata.expiry, in: &shard)
             return .applied
         }
         guard held.version < metadata.version else { return try absorb(metadata, body, in: &shard) }
         var join = CollectionJoin(newer: metadata, older: held)
-        if join.needsOlderElements, let other = location?.entry.collectionBody() {
-            join.merge(other, into: &body)
+        if join.needsOlderElements {
+            location?.entry.withCollection { join.merge($0, into: &body) }
         } else {
             join.mergeStamp(into: &body)
         }
         prune(&body, in: &shard)
-        try store(&body, join.version, join.expiry, in: &shard)
+        try store(body, join.version, join.expiry, in: &shard)
         return join.version == metadata.version ? .applied : .joined
     }
 
     /// Whether the collection descends from the version `earlier`; `nil` if its journal does not reach back that far.
     private func descends(from earlier: Version) -> Bool? {
-        guard let entry = location?.entry, let body = entry.collectionBody() else { return nil }
-        return body.header.journal.leads(from: earlier, to: entry.version, in: body.memory)
+        guard let entry = location?.entry else { return nil }
+        return entry.withCollection {
+            $0.header.journal.leads(from: earlier, to: entry.version, in: $0.memory)
+        }
+            ?? nil
     }
 
     /// Merges a state that is older than the one that is held, with its elements if it has any.
-    func absorb(_ older: EntryMetadata, _ other: consuming CollectionBody?, in shard: inout Shard)
+    consuming func absorb(_ older: EntryMetadata, _ other: consuming CollectionBody?, in shard: inout Shard)
         throws(StoreError) -> MergeOutcome
     {
-        guard let entry = location?.entry, !entry.isExpired(at: now), var body = entry.collectionBody() else {
+        guard let entry = location?.entry, !entry.isExpired(at: now), var body = entry.body else {
             return .superseded
         }
         let (version, isInPlace) = (entry.version, body.memory.isBorrowed)
@@ -228,12 +229,12 @@ struct HeldCollection {
         // Even dropping a removal record changes the pages, so a collection that was edited in place is always saved.
         if join.hasChanged || isInPlace {
             prune(&body, in: &shard)
-            try store(&body, join.version, join.expiry, in: &shard)
+            try store(body, join.version, join.expiry, in: &shard)
         }
         return join.version == version ? .superseded : .joined
     }
 
-    private func apply(_ changes: ByteView, _ metadata: EntryMetadata, in shard: inout Shard)
+    private consuming func apply(_ changes: ByteView, _ metadata: EntryMetadata, in shard: inout Shard)
         throws(StoreError) -> MergeOutcome
     {
         guard let entry = location?.entry else { return .lacksBase }
@@ -243,7 +244,7 @@ struct HeldCollection {
             offset += change.byteCount
         }
         guard offset < changes.count, entry.collectionKind == metadata.collectionKind,
-            let body = entry.collectionBody()
+            let body = entry.body
         else { return .lacksBase }
         var editor = CollectionEditor(body, stamp: 0, notesEffects: false)
         var version = entry.version
@@ -258,7 +259,7 @@ struct HeldCollection {
             throw .corruptCompression(claimedByteCount: changes.count)
         }
         concludeWrite(to: &editor.body, in: &shard)
-        try store(&editor.body, version, metadata.expiry, in: &shard)
+        try store(editor.body, version, metadata.expiry, in: &shard)
         return .applied
     }
 
@@ -277,23 +278,22 @@ struct HeldCollection {
 
     /// Makes `body` the entry of the key; without room for it the key holds nothing afterwards.
     @inline(__always)
-    private func store(
-        _ body: inout CollectionBody, _ version: Version, _ expiry: WallTime?, in shard: inout Shard
+    private consuming func store(
+        _ body: consuming CollectionBody, _ version: Version, _ expiry: WallTime?, in shard: inout Shard
     ) throws(StoreError) {
         if let location, location.entry.isTombstone == (body.count == 0),
             body.saveInPlace(hasJournal: hasJournal)
         {
             shard.table.restamp(location, version: version, expiry: body.count > 0 ? expiry : nil)
-            if body.hasManyRemovals { noteRemovals(at: location, in: &shard) }
-            if body.header.hasExpiries { shard.table.noteFieldExpiry(body.earliestExpiry, at: location) }
+            if case let chores = body.chores, !chores.isEmpty { shard.table.note(chores, at: location) }
             return
         }
-        try storeAnew(&body, version, expiry, in: &shard)
+        try storeAnew(body, version, expiry, in: &shard)
     }
 
     @inline(never)
-    private func storeAnew(
-        _ body: inout CollectionBody, _ version: Version, _ expiry: WallTime?, in shard: inout Shard
+    private consuming func storeAnew(
+        _ body: consuming CollectionBody, _ version: Version, _ expiry: WallTime?, in shard: inout Shard
     ) throws(StoreError) {
         let kind = body.kind
         let metadata =
@@ -304,20 +304,43 @@ struct HeldCollection {
         // Only a merge can exceed the limit. A collection that is too large to be replicated must not be kept.
         var failure: StoreError? = .valueTooLarge(byteCount: body.byteCount, maximumByteCount: limit)
         if body.header.elements.byteCount <= shard.table.settings.maximumValueByteCount - 64 {
-            failure = body.withStoredForm(hasJournal: hasJournal, limit: spare - spare / 8) { bytes in
-                bytes.part(from: 0, count: metadata.isCollection ? bytes.count : 0).withSpan { stored in
-                    key.withSpan { shard.put(stored, metadata, forKey: $0, fingerprint, at: now) }
-                }
-            }
+            let stored = StoredCollection(body, hasJournal: hasJournal, limit: spare - spare / 8)
+            location?.entry.abandonCollection()
+            failure = key.withSpan { shard.put(stored, metadata, forKey: $0, fingerprint, at: now) }
         }
-        guard let failure else {
-            guard body.hasManyRemovals || body.header.hasExpiries,
-                let stored = key.withSpan({ shard.location(of: $0, fingerprint) })
-            else { return }
-            if body.hasManyRemovals { noteRemovals(at: stored, in: &shard) }
-            return shard.table.noteFieldExpiry(body.earliestExpiry, at: stored)
-        }
+        guard let failure else { return }
         key.withSpan { shard.evict($0, fingerprint, olderThan: version.following(version)) }
         throw failure
+    }
+}
+
+extension Entry {
+    /// Lends the collection that the entry holds to `read`, which must not change the shard; the shard must be locked.
+    @discardableResult
+    @inline(__always)
+    func withCollection<Result>(_ read: (borrowing CollectionBody) -> Result) -> Result? {
+        guard let body else { return nil }
+        return read(body)
+    }
+
+    /// The collection where it lies in the entry; only a ``HeldCollection`` may keep it while it changes the shard.
+    @inline(__always)
+    fileprivate var body: CollectionBody? {
+        guard let kind = collectionKind, unsafe collectionBytes[0] != CollectionForm.abandoned.rawValue else {
+            return nil
+        }
+        return unsafe CollectionBody.stored(kind, in: collectionBytes)
+    }
+
+    /// Hides a collection that may have been changed halfway from the evictor, which looks into entries while it makes room.
+    fileprivate func abandonCollection() {
+        if isCollection { unsafe collectionBytes[0] = CollectionForm.abandoned.rawValue }
+    }
+
+    private var collectionBytes: UnsafeMutableRawBufferPointer {
+        // Safe because the lock keeps the bytes in place and gives this thread exclusive access to them.
+        @inline(__always) get {
+            unsafe UnsafeMutableRawBufferPointer(mutating: UnsafeRawBufferPointer(storedBytes))
+        }
     }
 }

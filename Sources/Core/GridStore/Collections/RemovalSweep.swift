@@ -51,10 +51,11 @@ struct RemovalSweep {
         table.forgetRemovals(inPage: number)
         while let (entry, _) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
             result.visitedCount += 1
-            guard !entry.isExpired(at: now), let body = entry.collectionBody(), body.hasManyRemovals else {
-                continue
+            let recordCount = entry.withCollection {
+                $0.hasManyRemovals ? $0.count + $0.header.removalCount : 0
             }
-            result.visitedCount += body.count + body.header.removalCount
+            guard !entry.isExpired(at: now), let recordCount, recordCount > 0 else { continue }
+            result.visitedCount += recordCount
             // Safe because the key stays in place while it is copied.
             keys.append(([UInt8](copying: unsafe entry.keyBytes.span), table.fingerprint(of: entry)))
         }

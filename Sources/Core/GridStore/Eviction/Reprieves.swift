@@ -63,10 +63,15 @@ extension Entry {
             let value = unsafe label.rawValue
             return Int64(decimal: unsafe value.span) != nil
         }
-        guard collectionKind == .hash, let body = collectionBody() else { return false }
+        return collectionKind == .hash && withCollection { $0.beginsWithIntegers } == true
+    }
+}
+
+extension CollectionBody {
+    fileprivate var beginsWithIntegers: Bool {
         var (recordCount, balance) = (0, 0)
-        body.header.elements.visit(in: body.memory) { record in
-            if let value = body.element(of: record).value {
+        header.elements.visit(in: memory) { record in
+            if let value = element(of: record).value {
                 balance += value.withSpan { Int64(decimal: $0) } == nil ? -1 : 1
             }
             recordCount += 1

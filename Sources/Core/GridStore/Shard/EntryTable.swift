@@ -288,19 +288,19 @@ struct EntryTable: ~Copyable {
         return place
     }
 
-    /// Takes note that a collection has many removal records, none of them later than its version.
-    mutating func noteRemovals(at location: HashIndex.Location) {
+    /// Marks the page of a collection for the sweeps that have work there.
+    @inline(never)
+    mutating func note(_ chores: CollectionChores, at location: HashIndex.Location) {
         let number = arena.pageNumber(of: location.reference)
+        if let expiry = chores.earliestExpiry { fieldExpiries.note(expiry, onPage: number) }
+        guard chores.hasManyRemovals else { return }
+        // No removal record is later than the collection's version.
         arena.pages[number].removals = min(arena.pages[number].removals, location.entry.timestamp)
         shared.removals.note(in: location.entry.keySpace, ofShard: self.number)
+        shared.horizon.noteRemovals()
     }
 
     mutating func forgetRemovals(inPage number: Int) { arena.pages[number].removals = .max }
-
-    /// Takes note of when the next field of a hash expires, if one does.
-    mutating func noteFieldExpiry(_ expiry: UInt64?, at location: HashIndex.Location) {
-        if let expiry { fieldExpiries.note(expiry, onPage: arena.pageNumber(of: location.reference)) }
-    }
 
     /// The earliest expiry and oldest tombstone of a page; a caller that has visited all its entries may correct them.
     subscript(endsOfPage number: Int) -> PageEnds {

@@ -20,6 +20,8 @@ enum CollectionForm: UInt8, BitwiseCopyable {
     case paged = 2
     /// The flat form with the stamp and the milliseconds of an ``InheritedExpiry`` behind the floor.
     case flatWithExpiry = 3
+    /// What is left in an entry while its replacement is being stored; it cannot be read, and never leaves the store.
+    case abandoned = 8
 
     /// The bit that is added to the number of a flat form if the values begin with an ``ExpiryPrefix``.
     static var expiriesBit: UInt8 { 4 }
@@ -30,7 +32,7 @@ enum CollectionForm: UInt8, BitwiseCopyable {
 }
 
 extension CollectionBody {
-    /// Opens what ``withStoredForm(hasJournal:limit:_:)`` wrote, without validating it again.
+    /// Opens the bytes of a ``StoredCollection``, without validating it again.
     ///
     /// The collection is changed in `bytes`, so the caller must keep them in place and have exclusive access.
     @inline(__always)
@@ -125,8 +127,10 @@ extension CollectionBody {
         return isRepeated ? nil : sources
     }
 
+    private var flatByteCount: Int { header.inheritedExpiry.flatHeaderByteCount + header.elements.byteCount }
+
     var flatForm: [UInt8] {
-        let byteCount = header.inheritedExpiry.flatHeaderByteCount + header.elements.byteCount
+        let byteCount = flatByteCount
         // Safe because `writeFlatForm` initialises all of the bytes.
         return unsafe [UInt8](unsafeUninitializedCapacity: byteCount) { bytes, count in
             writeFlatForm(to: unsafe ImageMemory(borrowing: UnsafeMutableRawBufferPointer(bytes)))
@@ -171,12 +175,13 @@ extension CollectionBody {
         return true
     }
 
-    /// Calls `body` with the form in which the collection is stored anew; a paged one has no more room to spare than fits into `limit`.
-    mutating func withStoredForm<Result>(hasJournal: Bool, limit: Int, _ body: (ByteView) -> Result) -> Result
-    {
+    /// The bytes of a ``StoredCollection``.
+    mutating func storedForm(hasJournal: Bool, limit: Int) -> ImageMemory {
         guard header.elements.byteCount > RecordRun.pageByteCount else {
-            let flat = flatForm
-            return ByteView.lend(flat.span, to: body)
+            var flat = ImageMemory(capacity: flatByteCount)
+            writeFlatForm(to: flat)
+            flat.end = flat.capacity
+            return flat
         }
         prepareRanking()
         // With a quarter to spare in the pages, an eighth behind them and the journal, it takes up to 1.6 times its records.
@@ -192,7 +197,7 @@ extension CollectionBody {
         packed.end = image.end
         _ = image.allocate(max(RecordRun.pageByteCount, byteCount / 8) * share / 100)
         image.store(packed, at: 0)
-        return body(image.view(at: 0, count: image.end))
+        return image
     }
 }
 
