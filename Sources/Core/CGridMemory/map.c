@@ -14,7 +14,11 @@ void *grid_map(size_t byte_count) {
     return address == MAP_FAILED ? NULL : address;
 }
 
-void grid_unmap(void *address, size_t byte_count) { munmap(address, byte_count); }
+void grid_unmap(void *address, size_t byte_count) {
+    // The sanitizer would keep the poison for the next mapping at this address.
+    grid_unpoison(address, byte_count);
+    munmap(address, byte_count);
+}
 
 void grid_give_back(void *address, size_t byte_count) {
     const uintptr_t mask = (uintptr_t)sysconf(_SC_PAGESIZE) - 1;

@@ -104,4 +104,12 @@ void grid_unmap(void *address, size_t byte_count);
 /// Lets the system have the memory of all whole pages in a stretch of ``grid_map``; their content is lost, the addresses stay.
 void grid_give_back(void *address, size_t byte_count);
 
+/// Overwrites memory that must not be used any more; the address sanitizer then reports every access to it.
+///
+/// Swift cannot tell whether it is compiled with the sanitizer.
+void grid_poison(void *address, size_t byte_count);
+
+/// Lets memory be used again after ``grid_poison``.
+void grid_unpoison(void *address, size_t byte_count);
+
 #endif

@@ -166,6 +166,17 @@ import Synchronization
         nonmutating set { unsafe base.storeBytes(of: newValue, as: UInt16.self) }
     }
 
+    /// Poisons a place of `byteCount` bytes that no reader can see, apart from the words with ``nextFree`` and the marks.
+    func poison(placeByteCount byteCount: Int) {
+        unsafe Poison(8..<24, from: base).apply()
+        unsafe Poison(32..<byteCount, from: base).apply()
+    }
+
+    /// Poisons the value of a retired collection, which readers without the lock never look at.
+    func poisonValue() { unsafe Poison(max(32, valueOffset)..<max(32, byteCount), from: base).apply() }
+
+    func unpoison(placeByteCount byteCount: Int) { unsafe Poison(0..<byteCount, from: base).lift() }
+
     var version: Version {
         Version(timestamp: HybridTimestamp(packed: timestamp), origin: OriginTag(rawValue: origin))
     }

@@ -38,6 +38,7 @@ extension EntryArena {
             placeIndex = Int(pages[number].firstFree) - 1
             let place = entry(at: reference(page: number, placeIndex: placeIndex))
             pages[number].firstFree = place.nextFree
+            unpoison(reference(page: number, placeIndex: placeIndex))
         } else {
             placeIndex = Int(pages[number].usedCount)
             pages[number].usedCount += 1
@@ -55,6 +56,7 @@ extension EntryArena {
         if pages[number].use == .places {
             if freePlaceCount(ofPage: number) == 0 { link(number) }
             classStates[Int(pages[number].sizeClass)].freeCount += 1
+            poison(reference)
             entry(at: reference).nextFree = pages[number].firstFree
             pages[number].firstFree = UInt16(placeIndex(of: reference) + 1)
         }
@@ -62,6 +64,17 @@ extension EntryArena {
         guard pages[number].occupiedCount == 0 else { return }
         if pages[number].use == .places { detach(number) }
         releaseDetached(number, budget: &budget)
+    }
+
+    /// Poisons a place that no reader can see.
+    @inline(__always)
+    func poison(_ reference: EntryReference) {
+        if Poison.isEnabled { entry(at: reference).poison(placeByteCount: placeByteCount(of: reference)) }
+    }
+
+    @inline(__always)
+    func unpoison(_ reference: EntryReference) {
+        if Poison.isEnabled { entry(at: reference).unpoison(placeByteCount: placeByteCount(of: reference)) }
     }
 
     /// Stops allocating from a page, so that the page is released with its last place; does nothing and returns `false` unless its

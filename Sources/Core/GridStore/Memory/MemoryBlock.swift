@@ -72,6 +72,19 @@
         nonmutating set { self[24] = newValue?.address ?? 0 }
     }
 
+    /// Poisons the payload, apart from the links of the free list.
+    func poison() {
+        guard Poison.isEnabled else { return }
+        unpoison(byteCount: 0)
+        unsafe Poison(32..<byteCount, from: pointer(toByteOffset: 0)).apply()
+    }
+
+    /// Lifts the poison from the first `byteCount` bytes, and from the header and links of a block that is split off behind them.
+    func unpoison(byteCount: Int) {
+        guard Poison.isEnabled else { return }
+        unsafe Poison(0..<min(byteCount + 32, self.byteCount), from: pointer(toByteOffset: 0)).lift()
+    }
+
     /// A word of the header, or of the memory of a free block.
     private subscript(offset: Int) -> UInt {
         get { unsafe pointer(toByteOffset: offset).load(as: UInt.self) }

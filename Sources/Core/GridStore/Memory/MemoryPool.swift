@@ -45,6 +45,7 @@ final class MemoryPool: Sendable {
             let region = MemoryRegion(of: block)
             unsafe grid_unmap(region.start, block.byteCount + MemoryBlock.granuleByteCount)
         } else {
+            block.poison()
             shelves.withLock { shelves in shelves.release(block, as: .resident) }
         }
     }

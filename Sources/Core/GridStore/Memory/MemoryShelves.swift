@@ -26,6 +26,7 @@ struct MemoryShelves: ~Copyable {
         idleByteCount -= Self.idleByteCount(of: block)
         takenByteCount += byteCount
         peakByteCount = max(peakByteCount, takenByteCount)
+        block.unpoison(byteCount: byteCount)
         block.set(byteCount: byteCount, .taken)
         if rest > 0 {
             block.following.set(byteCount: rest, use)

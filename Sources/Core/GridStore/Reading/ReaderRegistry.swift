@@ -137,6 +137,12 @@ extension ReaderRegistry {
     /// Whether any thread but the running one has ever read the store.
     var hasOtherThreads: Bool { !otherThreads.isEmpty }
 
+    /// Whether no other thread can see what the running one has taken out of an index.
+    var isSoleReader: Bool {
+        atomicMemoryFence(ordering: .sequentiallyConsistent)
+        return !hasOtherThreads
+    }
+
     /// The threads that may be reading: all known ones except the current thread, which is the writer.
     private var otherThreads: BitPositions<UInt64> {
         let own: UInt64 = 1 << UInt64(grid_thread_number())

@@ -249,6 +249,7 @@ struct EntryTable: ~Copyable {
         if let sizeClass = arena.classes.sizeClass(forByteCount: byteCount),
             let place = retired.popUnseen(ofClass: sizeClass)
         {
+            arena.unpoison(place)
             return place
         }
         return arena.allocate(byteCount: byteCount, budget: &budget)
@@ -325,6 +326,12 @@ struct EntryTable: ~Copyable {
         retired.append(
             .init(reference: reference, sizeClass: UInt32(truncatingIfNeeded: sizeClass ?? 0)),
             byteCount: byteCount)
+        guard Poison.isEnabled else { return }
+        if shared.readers.isSoleReader {
+            arena.poison(reference)
+        } else if entry.isCollection {
+            entry.poisonValue()
+        }
     }
 
     /// If many places are retired, frees the cached ones and caches those that no reader sees any more.
@@ -349,6 +356,7 @@ struct EntryTable: ~Copyable {
     private mutating func reclaimSome() {
         freeUnseen()
         _ = retired.advance(shared.readers, ofShard: number, pollLimit: 4, isUrgent: false)
+        if Poison.isEnabled { retired.forEachUnseen { arena.poison($0) } }
     }
 
     /// Frees all retired places that no reader sees any more; `pollLimit` is how often it polls the readers.
