@@ -97,7 +97,7 @@ package struct JointUpdate {
             let (fingerprint, stored, encoding) = prepared[index]
             let key = update.key.span
             do throws(StoreError) {
-                try store.check(key: key, valueByteCount: update.newValue.count)
+                try store.configuration.check(key: key, valueByteCount: update.newValue.count)
                 guard update.labelByteCount != nil else {
                     throw .corruptCompression(claimedByteCount: update.newValue.count)
                 }

@@ -20,10 +20,10 @@ extension ShardedStore {
         refillsEvicted: Bool = true, isAdmitted: Bool = false,
         at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
-        try check(key: key, valueByteCount: stored.count)
+        try configuration.check(key: key, valueByteCount: stored.count)
         guard !isFlushed(metadata.version, ofKey: key) else { return .superseded }
         if case .lz4(let claimedByteCount) = metadata.encoding {
-            try check(block: stored, claimedByteCount: claimedByteCount)
+            try configuration.check(block: stored, claimedByteCount: claimedByteCount)
         }
         do throws(StoreError) {
             if _slowPath(shared.pins.pinsAny), !isAdmitted {
@@ -76,7 +76,7 @@ extension ShardedStore {
         _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
         at now: WallTime, stamp: Stamping
     ) throws(StoreError) -> StampedWrite? {
-        try check(key: key, valueByteCount: value.count)
+        try configuration.check(key: key, valueByteCount: value.count)
         guard compressor.isWorthTrying(byteCount: value.count) || shared.keySpaces.isLimited(spaceOf: key)
         else {
             // Separate from the other merges, so that the compiler can specialise it for raw values.
@@ -129,7 +129,7 @@ extension ShardedStore {
     package func delete(
         _ key: Span<UInt8>, in slot: KeySlot, version: Version, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
-        try check(key: key, valueByteCount: 0)
+        try configuration.check(key: key, valueByteCount: 0)
         return try mergeChecked(
             Span(), forKey: key, in: slot, metadata: .tombstone(version: version), at: now)
     }
@@ -163,7 +163,7 @@ extension ShardedStore {
         readsValue: Bool = true, compresses: Bool = true, within holding: HeldShard? = nil,
         decide: EntryDecision
     ) throws(StoreError) -> MergeOutcome? {
-        try check(key: key, valueByteCount: newValue.count)
+        try configuration.check(key: key, valueByteCount: newValue.count)
         defer { if holding == nil { trim(afterWriting: key, at: now) } }
         return try compressor.withStoredForm(of: compresses ? newValue : Span()) {
             (stored, encoding) throws(StoreError) in
@@ -201,23 +201,5 @@ extension ShardedStore {
             }
             return try shard.admit(stored, metadata, forKey: key, fingerprint, at: now)
         }
-    }
-
-    @inline(__always)
-    func check(key: Span<UInt8>, valueByteCount: Int) throws(StoreError) {
-        guard key.count <= StoreConfiguration.maximumKeyByteCount else {
-            throw .keyTooLong(
-                byteCount: key.count, maximumByteCount: StoreConfiguration.maximumKeyByteCount)
-        }
-        guard valueByteCount <= configuration.maximumValueByteCount else {
-            throw .valueTooLarge(
-                byteCount: valueByteCount, maximumByteCount: configuration.maximumValueByteCount)
-        }
-    }
-
-    func check(block: Span<UInt8>, claimedByteCount: Int) throws(StoreError) {
-        try check(key: Span(), valueByteCount: claimedByteCount)
-        let isSound = withExpandedLZ4(block, uncompressedByteCount: claimedByteCount) { $0 != nil }
-        guard isSound else { throw .corruptCompression(claimedByteCount: claimedByteCount) }
     }
 }

@@ -39,7 +39,7 @@ package struct CollectionEntries {
         countsAsRead: Bool, within holding: HeldShard? = nil,
         decide: (OperationHead?, _ held: EntryMetadata?, _ isLive: Bool) -> CollectionChange?
     ) throws(StoreError) -> CollectionReport? {
-        try store.check(key: key, valueByteCount: 0)
+        try store.configuration.check(key: key, valueByteCount: 0)
         defer { if holding == nil, !countsAsRead { store.trim(afterWriting: key, at: now) } }
         return try store.shard(of: fingerprint.slot).withLock(unless: holding) { (shard) throws(StoreError) in
             let found = shard.location(of: key, fingerprint)

@@ -52,7 +52,7 @@ package struct LabelledEntries {
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, operand: Span<UInt8>,
         seesKept: Bool, within holding: HeldShard? = nil, decide: ShardedStore.EntryDecision
     ) throws(StoreError) {
-        try store.check(key: key, valueByteCount: operand.count)
+        try store.configuration.check(key: key, valueByteCount: operand.count)
         guard let labelByteCount = operand.isEmpty ? 0 : EntryLabel.byteCount(beginning: operand) else {
             throw .corruptCompression(claimedByteCount: operand.count)
         }
@@ -84,7 +84,9 @@ package struct LabelledEntries {
             throw .corruptCompression(claimedByteCount: byteCount)
         }
         let value = stored.extracting(droppingFirst: labelByteCount)
-        if value.count != byteCount { try store.check(block: value, claimedByteCount: byteCount) }
+        if value.count != byteCount {
+            try store.configuration.check(block: value, claimedByteCount: byteCount)
+        }
         func merge(_ stored: Span<UInt8>, _: EntryMetadata.Encoding) throws(StoreError) -> MergeOutcome {
             try store.mergeChecked(
                 stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now)
