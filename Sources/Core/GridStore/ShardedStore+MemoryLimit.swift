@@ -20,9 +20,16 @@ extension ShardedStore {
     /// - Complexity: O(what is evicted).
     package func setMemoryLimit(_ byteCount: Int, at now: WallTime) -> Bool {
         guard possibleMemoryLimits.contains(byteCount) else { return false }
-        memory.setLimit(byteCount, at: now)
+        adoptMemoryLimit(byteCount)
+        evictToMemoryLimit(at: now)
         return true
     }
+
+    /// The brief first half of ``setMemoryLimit(_:at:)``, for one of the ``possibleMemoryLimits``; it evicts nothing.
+    package func adoptMemoryLimit(_ byteCount: Int) { memory.setLimit(byteCount) }
+
+    /// Evicts what exceeds the current limit, and returns free memory to the system.
+    package func evictToMemoryLimit(at now: WallTime) { memory.evictToLimit(at: now) }
 
     /// Counts the digests, and `byteCount` bytes that the node holds elsewhere, against the limit until the next call; may evict.
     ///

@@ -163,7 +163,8 @@ struct StoreComponentTests {
 
         store.memory.checkInvariants()
         store.memory.setAside(byteCount: 1 << 20, at: start)
-        store.memory.setLimit(32 << 20 + 1, at: start)
+        store.memory.setLimit(32 << 20 + 1)
+        store.memory.evictToLimit(at: start)
 
         store.memory.checkInvariants()
         #expect([store.memory.limitInBytes, store.memory.greatestLimitInBytes] == [33_554_433, 67_108_867])

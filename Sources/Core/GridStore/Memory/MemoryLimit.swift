@@ -53,7 +53,7 @@ struct MemoryLimit: ~Copyable, Sendable {
         return min(needs.reduce(0) { $0 + $1.value }, max(2 * largestValue, share * shards.count))
     }
 
-    func setLimit(_ byteCount: Int, at now: WallTime) {
+    func setLimit(_ byteCount: Int) {
         reserve.add(byteCount - limit.exchange(byteCount, ordering: .relaxed))
         greatestLimit.max(byteCount, ordering: .relaxed)
         for shard in shards {
@@ -63,6 +63,9 @@ struct MemoryLimit: ~Copyable, Sendable {
                 state.table.setEqualShare(limitInBytes / shards.count)
             }
         }
+    }
+
+    func evictToLimit(at now: WallTime) {
         if reserve.byteCount < 0 { refillReserve(at: now) }
         while pool.giveBack() {}
     }

@@ -47,10 +47,7 @@ extension Administration {
             ServerSetting(
                 name: "maxmemory", number: store.memoryLimitInBytes, in: store.possibleMemoryLimits,
                 parse: Self.byteCount
-            ) { byteCount in
-                // Evicting down to a much lower limit takes a while, and must not block this I/O thread.
-                Task.detached { _ = store.setMemoryLimit(byteCount, at: SystemClock().wall) }
-            },
+            ) { store.adoptMemoryLimit($0) },
             ServerSetting(
                 name: "maxmemory-policy", value: store.evictionPolicy.settingName,
                 parse: { EvictionPolicy(rawValue: $0.lowercased()) },
@@ -104,16 +101,27 @@ extension Administration {
         ]
     }
 
-    /// Changes settings, and passes the selection of keyspace notifications on to all members.
+    /// Changes settings, and completes when all members have the selection of keyspace notifications and a lower limit is met.
     func change(
         _ changes: [AdministrativeAnswer.Setting], on plane: PlaneDriver,
-        _ completion: @escaping (AdministrativeAnswer) -> Void
+        _ completion: @escaping @Sendable (AdministrativeAnswer) -> Void
     ) {
         let answer = change(changes)
-        guard answer == .done, let shared = changes.first(where: { $0.name == Self.keyEventsName }),
+        guard answer == .done else { return completion(answer) }
+        let store = node.replica.store
+        func conclude() {
+            guard changes.contains(where: { $0.name == "maxmemory" }) else { return completion(.done) }
+            // Evicting down to a much lower limit takes a while, and must not block this I/O thread.
+            Task.detached {
+                store.evictToMemoryLimit(at: SystemClock().wall)
+                // If the loop has stopped, it has closed its connections, so no client waits for the answer.
+                _ = plane.loop.submit { completion(.done) }
+            }
+        }
+        guard let shared = changes.first(where: { $0.name == Self.keyEventsName }),
             let selection = KeyEventSelection(shared.value)
-        else { return completion(answer) }
-        shareKeyEvents(selection, on: plane) { completion(.done) }
+        else { return conclude() }
+        shareKeyEvents(selection, on: plane, conclude)
     }
 
     /// Changes all of these settings or none.
