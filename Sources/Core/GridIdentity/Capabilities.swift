@@ -73,6 +73,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let clientReports = Capabilities(rawValue: 268_435_456)
     /// Hashes whose fields expire.
     package static let fieldExpiry = Capabilities(rawValue: 536_870_912)
+    /// Requirements of transactions that end when a field of a watched hash expires.
+    package static let watchDeadlines = Capabilities(rawValue: 1_073_741_824)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -81,5 +83,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
         .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
+        .watchDeadlines,
     ]
 }

@@ -115,13 +115,18 @@ package struct JointUpdate {
                         shard.restore(bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
                     }
                 }
-                try lockedShards.withShard(store.shard(of: update.slot).number) {
-                    $0.endExpired(key, fingerprint, at: now)
+                var (held, hasEnded) = (Entry?.none, false)
+                try lockedShards.withShard(store.shard(of: update.slot).number) { shard in
+                    shard.endExpired(key, fingerprint, at: now)
+                    held = store.heldEntry(key, fingerprint)
+                    hasEnded =
+                        shard.table.hasEnded(held, at: now)
+                        || update.deadline.map { $0 <= shard.table.fieldClock.time(at: now) } ?? false
                 }
-                let held = store.heldEntry(key, fingerprint)
                 var isLive = false
                 let change = LabelledEntries(of: store).change(
-                    of: held, showsLabel: update.labelUse == .reads && held?.isLive(at: now) == true,
+                    of: held, hasEnded: hasEnded,
+                    showsLabel: update.labelUse == .reads && held?.isLive(at: now) == true,
                     readsValue: update.readsValue, at: now
                 ) { metadata, value in
                     isLive = value != nil
@@ -137,7 +142,8 @@ package struct JointUpdate {
                     (shard) throws(StoreError) in
                     if case .operate(let terms) = change {
                         return report(
-                            try shard.operate(stored.span, terms, forKey: key, fingerprint, at: now))
+                            try shard.operate(
+                                stored.span, terms, forKey: key, fingerprint, hasEnded: hasEnded, at: now))
                     }
                     _ = try shard.make(
                         change,

@@ -41,13 +41,15 @@ package struct KeyListing {
             }
             let number = (part.index + index * part.count) % tableCount
             let shard = store.shard(of: KeySlot(index: UInt16(number)))
-            let next = shard.withLock { _ in
-                IndexScan(ofTable: number, in: shard.directory).visitBucket(
+            let next = shard.withLock { state in
+                let fieldTime = state.table.fieldExpiries.isInUse ? state.table.fieldClock.time(at: now) : nil
+                return IndexScan(ofTable: number, in: shard.directory).visitBucket(
                     at: cursor, hiding: store.shared.fences
                 ) { entry in
                     let slot = KeySlot(index: entry.slotIndex)
                     guard part.contains(slot), entry.isLive(at: now),
-                        !entry.isInvalidated(by: store.shared.tags)
+                        !entry.isInvalidated(by: store.shared.tags),
+                        fieldTime.map({ entry.endOfFields ?? .maximum > $0 }) ?? true
                     else { return }
                     entry.withStoredEntry(store.settings.dictionary) { goesOn = body($0.key, slot) && goesOn }
                 }

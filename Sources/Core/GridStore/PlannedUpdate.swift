@@ -1,3 +1,4 @@
+package import GridDeterminism
 package import GridIdentity
 
 /// A change of one entry among several.
@@ -22,10 +23,12 @@ package struct PlannedUpdate: Sendable {
     /// Whether the decision is independent of the existing entry.
     package let isBlind: Bool
     package let labelUse: LabelUse
+    /// The expiry of a field, from which on the decision is told that the key has no value.
+    package let deadline: WallTime?
 
     package init(
         key: [UInt8], newValue: [UInt8] = [], readsValue: Bool = true, isBlind: Bool = false,
-        labelUse: LabelUse = .none
+        labelUse: LabelUse = .none, deadline: WallTime? = nil
     ) {
         self.key = key
         slot = KeySlot(of: key.span)
@@ -33,6 +36,7 @@ package struct PlannedUpdate: Sendable {
         self.readsValue = readsValue
         self.isBlind = isBlind
         self.labelUse = labelUse
+        self.deadline = deadline
     }
 
     /// How much of the new value is a label; `nil` when there should be one and is none.

@@ -41,12 +41,17 @@ extension ShardedStore {
     ) -> Bool {
         shard(of: fingerprint.slot).withLock(unless: holding) { shard in
             let entry = heldEntry(key, fingerprint)
+            let ended = shard.table.endedMetadata(of: entry, in: extent)
             if let now {
-                let outcome = ReadOutcome(reading: entry, shared.tags) { $0 <= now }
+                let outcome = ended != nil ? .expired : ReadOutcome(reading: entry, shared.tags) { $0 <= now }
                 let hitCount = shard.count(outcome, of: fingerprint)
                 if outcome == .hit, HotKeys.isNoted(hitCount) { reader.noteHotKey(key, fingerprint) }
             }
-            entry?.visitPortableForm(settings.dictionary, shared.tags, extent: extent, body)
+            if let ended {
+                body(ended, Span())
+            } else {
+                entry?.visitPortableForm(settings.dictionary, shared.tags, extent: extent, body)
+            }
             if let now, entry?.isExpired(at: now) == true { shard.endExpired(key, fingerprint, at: now) }
             return entry != nil
         }

@@ -175,7 +175,8 @@ extension ShardedStore {
                 }
                 var isLive = false
                 let change = EntryChange(
-                    of: held, settings.dictionary, shared.tags, readsValue: readsValue, at: now
+                    of: held, hasEnded: shard.table.hasEnded(held, at: now), settings.dictionary, shared.tags,
+                    readsValue: readsValue, at: now
                 ) { metadata, value in
                     isLive = value != nil
                     return decide(metadata, value)

@@ -26,24 +26,26 @@ struct ExportedLines {
             let value = metadata.encoding.expanded(
                 stored, maximumByteCount: StoreConfiguration.maximumValueByteCountLimit)
         else { return nil }
-        let content =
-            metadata.collectionKind.map { Self.fields(ofCollection: value, $0) } ?? [
+        guard
+            let content = metadata.collectionKind.map({ fields(ofCollection: value, $0) }) ?? [
                 Self.field("value", value)
             ]
-        let fields: [DocumentValue.Field] =
+        else { return nil }
+        let all: [DocumentValue.Field] =
             [Self.field("key", KeySpace.key(named: [UInt8](copying: name)))] + content + [
                 .init("database", .number(space.number)), .init("version", .text("\(metadata.version)")),
                 .init("expires_at_ms", metadata.expiry.map { .number($0.milliseconds) } ?? .literal("null")),
                 .init("tag_hashes", .list((label?.tags ?? []).map { .text(String($0.rawValue, radix: 16)) })),
             ]
-        return DocumentValue.map(fields).jsonLine + "\n"
+        return DocumentValue.map(all).jsonLine + "\n"
     }
 
-    /// The type, and the elements as objects with a member or field and its value or score.
-    private static func fields(ofCollection flat: [UInt8], _ kind: CollectionKind) -> [DocumentValue.Field] {
+    /// The type, and the elements as objects with a member or field and its value or score; `nil` if all fields have expired.
+    private func fields(ofCollection flat: [UInt8], _ kind: CollectionKind) -> [DocumentValue.Field]? {
         let listing = CollectionOperation.listing(of: kind, .withExpiries)
-        var copy = CollectionCopy(kind, flat: flat)
+        var copy = CollectionCopy(kind, flat: flat, at: now)
         let result = copy?.carryOut(listing.bytes, limit: Int(UInt32.max)).result
+        guard result?.hasElements != false else { return nil }
         let elements = result.map { Self.elements(of: kind, listed: $0) } ?? []
         return [.init("type", .text(kind.typeName)), .init("elements", .list(elements))]
     }

@@ -44,7 +44,10 @@ struct ForwardedMessageTests {
             .read(key: [1], isThorough: false),
             .transaction(
                 SlotTransaction(
-                    requiring: [.init(key: [9], version: nil, absentSince: version.timestamp)],
+                    requiring: [
+                        .init(key: [9], version: nil, absentSince: version.timestamp),
+                        .init(key: [9], version: version, deadline: version.timestamp.wall),
+                    ],
                     steps: [.read(key: [9])])),
             .update(EntryUpdate(key: [1], CollectionOperation(.count, of: .set))),
             .transaction(

@@ -3,6 +3,7 @@ import GridDeterminism
 import GridIdentity
 import GridStore
 import GridVersioning
+import Testing
 
 extension CollectionOperation {
     /// Tells every element, with its value or score if it has one.
@@ -33,6 +34,12 @@ extension CollectionOperation {
             return CollectionOperation(.trim, of: kind, first: Int64(members.count), second: -1)
         }
         return CollectionOperation(.remove, of: kind).appending(contentsOf: members)
+    }
+
+    /// Gives fields of a hash an expiry, or none.
+    static func expiring(_ fields: [[UInt8]], at time: WallTime?) -> CollectionOperation {
+        CollectionOperation(.expire, of: .hash, first: Int64(time?.milliseconds ?? 0)).appending(
+            contentsOf: fields)
     }
 
     func appending(contentsOf items: [[UInt8]]) -> CollectionOperation {
@@ -91,6 +98,12 @@ extension ShardedStore {
             entry = SeenEntry(key: key, metadata: metadata, stored: [UInt8](copying: stored))
         }
         return entry
+    }
+
+    /// Sweeps until a round is complete.
+    func sweepRound(at now: WallTime) {
+        for _ in 0..<1_000 where sweep(budget: 64, at: now).didCompleteRound { return }
+        Issue.record("the sweep did not end")
     }
 
     /// Whether a collection is in the form that is changed in place.

@@ -15,16 +15,6 @@ struct FieldExpiryTests {
         for store in [primary, other] { CollectionEntries(of: store).note(hasPeers: true) }
     }
 
-    private func expiring(_ fields: [[UInt8]], at time: WallTime?) -> CollectionOperation {
-        CollectionOperation(.expire, of: .hash, first: Int64(time?.milliseconds ?? 0)).appending(
-            contentsOf: fields)
-    }
-
-    private func sweep(_ store: ShardedStore, at now: WallTime) {
-        for _ in 0..<1_000 where store.sweep(budget: 64, at: now).didCompleteRound { return }
-        Issue.record("the sweep did not end")
-    }
-
     private func send(from source: ShardedStore, to target: ShardedStore, _ extent: CollectionExtent = .whole)
         throws
     {
@@ -47,7 +37,7 @@ struct FieldExpiryTests {
                 try primary.operate(.adding(fields, to: .hash), key, version(step), at: now)
                 for field in fields { model[field] = .maximum }
             } else {
-                try primary.operate(expiring(fields, at: time), key, version(step), at: now)
+                try primary.operate(.expiring(fields, at: time), key, version(step), at: now)
                 for field in fields where model[field] != nil { model[field] = time ?? .maximum }
             }
             if primary.metadata(key) != nil {
@@ -57,7 +47,7 @@ struct FieldExpiryTests {
             }
             now = now + .milliseconds(random.next(below: 8))
             model = model.filter { $0.value > now }
-            if random.next(below: 4) == 0 { sweep(other, at: now) }
+            if random.next(below: 4) == 0 { other.sweepRound(at: now) }
 
             for store in [primary, other] {
                 try #require(
@@ -71,13 +61,13 @@ struct FieldExpiryTests {
     func unused(fieldCount: Int) throws {
         let (fields, end) = (members(0..<fieldCount), start + .seconds(1))
         try primary.operate(.adding(fields, to: .hash), key, version(1))
-        try primary.operate(expiring(fields, at: end), key, version(2))
+        try primary.operate(.expiring(fields, at: end), key, version(2))
         let events = Locked<Set<EntryEvent>>([])
         primary.observeEntries { event, _, _ in events.withLock { _ = $0.insert(event) } }
 
-        sweep(primary, at: start)
+        primary.sweepRound(at: start)
         let wasLive = primary.metadata(key)?.isLive(at: start)
-        sweep(primary, at: end)
+        primary.sweepRound(at: end)
 
         #expect(wasLive == true)
         #expect(primary.metadata(key)?.isLive(at: end) != true)
@@ -89,10 +79,10 @@ struct FieldExpiryTests {
         let (fields, end) = (members(0..<3), start + .seconds(1))
         try primary.operate(.adding(fields, to: .hash), key, version(1))
         try send(from: primary, to: other)
-        try primary.operate(expiring([fields[0]], at: end), key, version(2))
-        try primary.operate(expiring([fields[1]], at: end + .seconds(1)), key, version(3))
+        try primary.operate(.expiring([fields[0]], at: end), key, version(2))
+        try primary.operate(.expiring([fields[1]], at: end + .seconds(1)), key, version(3))
         try other.operate(.adding(members([9]), to: .hash), key, version(4))
-        sweep(primary, at: end)
+        primary.sweepRound(at: end)
 
         try send(from: primary, to: other)
         try send(from: other, to: primary)
@@ -109,7 +99,7 @@ struct FieldExpiryTests {
         let fields = members(0..<900)
         try primary.operate(.adding(fields, to: .hash), key, version(1))
 
-        let result = try primary.operate(expiring(fields, at: start + .seconds(1)), key, version(2))
+        let result = try primary.operate(.expiring(fields, at: start + .seconds(1)), key, version(2))
 
         #expect(result.status == .tooManyBytes)
         #expect(try primary.elements(key, of: .hash).count == 900)

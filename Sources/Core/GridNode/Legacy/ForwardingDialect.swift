@@ -54,8 +54,10 @@ enum ForwardingDialect: Hashable, Sendable {
 
     var replicaQueryKind: UInt8 { self == .current ? DataKind.replicaQuery : DataKind.read }
 
-    func write(_ message: ForwardedMessage, into writer: inout WireWriter) {
-        if self == .current { writer.write(message) } else { writer.write(legacy: message) }
+    /// A member that lacks ``GridIdentity/Capabilities/watchDeadlines`` checks only the version of a watched hash.
+    func write(_ message: ForwardedMessage, takesDeadlines: Bool, into writer: inout WireWriter) {
+        guard self == .current else { return writer.write(legacy: message) }
+        writer.write(message, takesDeadlines: takesDeadlines)
     }
 
     func write(_ answer: ForwardedAnswer, into writer: inout WireWriter) {

@@ -30,8 +30,9 @@ struct PartialAnswer {
             )
         }
         var compressed: Version?
-        store.visitStoredEntry(forKey: key, fingerprint, readAt: countsAsRead ? wall : nil, extent: .outline)
-        {
+        store.visitStoredEntry(
+            forKey: key, fingerprint, readAt: countsAsRead ? wall : nil, extent: .visible(at: wall)
+        ) {
             metadata, stored in
             if !part.isWhole, stored.count > Self.longestWholeByteCount, !metadata.isTombstone {
                 if case .raw = metadata.encoding {

@@ -173,14 +173,16 @@ extension Replica {
 
     /// What this node answers a peer, or itself, about a key.
     ///
-    /// With `readAt`, the lookup counts as a read at that time for eviction and statistics.
+    /// With `readAt`, the lookup counts as a read at that time for eviction and statistics. A collection has no elements
+    /// unless it is small or `extent` asks for them.
     package func answer(
         forKey key: Span<UInt8>, in slot: KeySlot, readAt wall: WallTime? = nil,
-        extent: CollectionExtent = .outline
+        extent: CollectionExtent? = nil
     ) -> ReplicaAnswer {
         // Read before the store, so that an entry which a handoff brings in between is not reported as missing.
         let isSynced = isSynced(slot)
         var answer = ReplicaAnswer.nothing(isSynced: isSynced)
+        let extent = extent ?? wall.map { .visible(at: $0) } ?? .outline
         store.visitStoredEntry(forKey: key, in: slot, readAt: wall, extent: extent) { metadata, stored in
             answer = .held(StoredForm(metadata: metadata, copying: stored))
         }

@@ -252,7 +252,7 @@ package struct Executor: Sendable {
             }
         if !isHeld {
             isHeld = store.visitStoredEntry(
-                forKey: key, fingerprint, readAt: isWhole ? wall : nil, extent: .outline
+                forKey: key, fingerprint, readAt: isWhole ? wall : nil, extent: .visible(at: wall)
             ) {
                 held = $0.version
                 body($0, $1, nil)

@@ -87,7 +87,7 @@ struct ScriptExecutor {
             let fingerprint = store.fingerprint(of: key.span)
             var form: StoredForm?
             store.visitStoredEntry(
-                forKey: key.span, fingerprint, readAt: wall, extent: .outline, within: shard
+                forKey: key.span, fingerprint, readAt: wall, extent: .visible(at: wall), within: shard
             ) {
                 form = StoredForm(metadata: $0, copying: $1)
             }

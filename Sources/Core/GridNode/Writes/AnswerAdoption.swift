@@ -158,7 +158,8 @@ struct AnswerAdoption {
             return .found(FoundEntry(value: [], version: version, expiry: nil, isRemoved: true))
         }
         guard let held, !held.isTombstone else { return .missing }
-        return .found(FoundEntry(value: [], version: held.version, expiry: held.expiry))
+        return .found(
+            FoundEntry(value: [], version: held.version, expiry: held.expiry, kind: held.collectionKind))
     }
 
     /// Whether this node's copy is at least as new as `answer`; `nil` unless the operation's only key holds a large string here.

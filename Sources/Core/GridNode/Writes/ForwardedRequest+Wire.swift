@@ -67,7 +67,7 @@ private enum ForwardingTag {
 }
 
 extension WireWriter {
-    mutating func write(_ message: ForwardedMessage) {
+    mutating func write(_ message: ForwardedMessage, takesDeadlines: Bool = true) {
         let options = message.options
         var flags: UInt8 = options.doubt == nil ? 0 : ForwardingTag.hasDoubt
         if options.insists { flags |= ForwardingTag.insists }
@@ -103,7 +103,7 @@ extension WireWriter {
             } else {
                 write(ForwardingTag.transaction)
             }
-            write(transaction)
+            write(transaction, takesDeadlines: takesDeadlines)
         case .read(let key, let isThorough):
             write(isThorough ? ForwardingTag.thoroughRead : ForwardingTag.read)
             writeCountedBytes(key.span)

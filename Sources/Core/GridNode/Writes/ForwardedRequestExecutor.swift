@@ -173,6 +173,7 @@ struct ForwardedRequestExecutor: Sendable {
             // Another thread may have removed or written the key between `watchAbsence` and the read.
             let isLive = form?.metadata.isLive(at: now.wall) == true
             if forwarded.options.watches, absentSince == nil, !isLive { return .refused(.again) }
+            if forwarded.options.watches, isLive { form = form.map { watched($0, ofKey: key, at: now.wall) } }
             let isOld = form.map { replica.historyCheck.isOld($0.metadata.version, at: now.wall) } ?? false
             return .read(
                 .read(
@@ -181,9 +182,25 @@ struct ForwardedRequestExecutor: Sendable {
         }
     }
 
+    /// A hash keeps its version when a field expires, so a watcher is told of that time as the expiry of an outline.
+    private func watched(_ form: StoredForm, ofKey key: [UInt8], at wall: WallTime) -> StoredForm {
+        let held = form.metadata
+        guard held.collectionKind == .hash,
+            let next = CollectionEntries(of: store).nextFieldExpiry(ofKey: key.span, at: wall)
+        else { return form }
+        let expiry = min(next, held.expiry ?? next)
+        return StoredForm(
+            metadata: EntryMetadata(version: held.version, expiry: expiry, encoding: held.encoding), bytes: []
+        )
+    }
+
     /// The stamp of the key's absence; `nil` when it has a live entry, whose version serves instead.
     private func watchAbsence(of key: [UInt8], in slot: KeySlot, at wall: WallTime) -> HybridTimestamp? {
-        guard store.metadata(forKey: key.span, in: slot)?.isLive(at: wall) != true else { return nil }
+        var isLive = false
+        store.visitStoredEntry(forKey: key.span, in: slot, extent: .visible(at: wall)) { held, _ in
+            isLive = held.isLive(at: wall)
+        }
+        guard !isLive else { return nil }
         replica.audience.join()
         return replica.watchedAbsences.watch(key, in: slot, now: replica.clock.stamp(at: wall))
     }

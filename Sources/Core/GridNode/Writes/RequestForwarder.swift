@@ -438,11 +438,14 @@ struct RequestForwarder: ~Copyable {
         }
         let message = ForwardedMessage(
             operation: forwarded.operation, concern: forwarded.concern, options: options, timeout: timeout)
+        let takesDeadlines =
+            forwarded.operation.isTransaction
+            && rpc.member(choice.node, of: ownership, supports: .watchDeadlines)
         let key = attempts.insert(.abandoned(PeerRequest.Key(rawValue: 0), answer: nil))
         let request = rpc.ask(
             address, kind: dialect.kind(of: forwarded.operation), purpose: .write(.forwarded(key)),
             tracedBy: forwarded.trace, at: now
-        ) { dialect.write(message, into: &$0) }
+        ) { dialect.write(message, takesDeadlines: takesDeadlines, into: &$0) }
         guard let request else {
             // The connection is full, so the request waits for room.
             attempts.remove(key)

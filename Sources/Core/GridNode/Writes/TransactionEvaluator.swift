@@ -46,7 +46,7 @@ struct TransactionEvaluator {
 
     /// What the store is asked about: first the requirements, then the steps.
     var plannedUpdates: [PlannedUpdate] {
-        transaction.requirements.map { PlannedUpdate(key: $0.key, readsValue: false) }
+        transaction.requirements.map { PlannedUpdate(key: $0.key, readsValue: false, deadline: $0.deadline) }
             + (transaction.locking?.takesSteps == false ? [] : transaction.steps.map(\.plannedUpdate))
     }
 
@@ -55,7 +55,7 @@ struct TransactionEvaluator {
         _ index: Int, held: EntryMetadata?, value: Span<UInt8>?, stamp: () -> Version
     ) -> EntryChange {
         guard index >= transaction.requirements.count else {
-            check(transaction.requirements[index], held: held?.version, isLive: value != nil)
+            check(transaction.requirements[index], held: held, isLive: value != nil)
             return .none
         }
         guard !isDeclined else { return .none }
@@ -116,10 +116,16 @@ struct TransactionEvaluator {
         toldByteCount += answers[step].valueByteCount
     }
 
-    private mutating func check(_ requirement: SlotTransaction.Requirement, held: Version?, isLive: Bool) {
-        guard !holds(requirement, held: held, isLive: isLive) else { return }
+    private mutating func check(
+        _ requirement: SlotTransaction.Requirement, held: EntryMetadata?, isLive: Bool
+    ) {
+        guard !holds(requirement, held: held?.version, isLive: isLive) else { return }
         guard let store = validatedStore else { return isDeclined = true }
         guard !isLive, let version = requirement.version else { return }
+        // Only fields have expired since the lock was taken, and the edits do not depend on them any more.
+        if let held, held.version == version, held.collectionKind == .hash, held.expiry ?? .maximum > wall {
+            return
+        }
         let key = requirement.key
         lapsed.append((key, store.isFlushed(version, ofKey: key.span)))
     }

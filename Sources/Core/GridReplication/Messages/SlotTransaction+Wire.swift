@@ -1,4 +1,5 @@
 private import GridCollections
+private import GridDeterminism
 private import GridStore
 private import GridVersioning
 package import GridWire
@@ -8,14 +9,19 @@ extension WireWriter {
     ///
     /// It has a count of requirements and those, then a count of steps and those. A requirement is a key as bytes, followed by 0
     /// if the key must not exist, by 1 and the version that it must have, or, in a forwarded request, by 2 and the timestamp of
-    /// an absence that must have lasted. A step is 0 and a key to read, or 1 and an update.
-    package mutating func write(_ transaction: SlotTransaction, isLegacy: Bool = false) {
+    /// an absence that must have lasted. If the receiver `takesDeadlines`, it may be followed by 3, the version, and the deadline in
+    /// milliseconds as a variable integer. A step is 0 and a key to read, or 1 and an update.
+    package mutating func write(
+        _ transaction: SlotTransaction, isLegacy: Bool = false, takesDeadlines: Bool = false
+    ) {
         writeCount(transaction.requirements.count)
         for requirement in transaction.requirements {
             writeCountedBytes(requirement.key.span)
             if let version = requirement.version {
-                write(UInt8(1))
+                let deadline = takesDeadlines ? requirement.deadline : nil
+                write(UInt8(deadline == nil ? 1 : 3))
                 write(version)
+                if let deadline { writeVariableInteger(deadline.milliseconds) }
             } else if let stamp = requirement.absentSince, !isLegacy {
                 write(UInt8(2))
                 write(stamp.packed)
@@ -74,6 +80,10 @@ extension WireReader {
             case 0: break
             case 1: requirement.version = try readVersion()
             case 2: requirement.absentSince = HybridTimestamp(packed: try readUInt64())
+            case 3:
+                requirement.version = try readVersion()
+                requirement.deadline = WallTime(
+                    milliseconds: min(try readVariableInteger(), WallTime.maximum.milliseconds))
             default: throw .invalidValue(field: "requirement", value: UInt64(tag))
             }
             requirements.append(requirement)

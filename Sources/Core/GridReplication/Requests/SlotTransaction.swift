@@ -1,3 +1,4 @@
+package import GridDeterminism
 package import GridIdentity
 import GridStore
 package import GridVersioning
@@ -21,11 +22,16 @@ package struct SlotTransaction: Hashable, Sendable {
         package var version: Version?
         /// For an absent key, the stamp that the primary gave its absence; the key must have stayed absent since.
         package var absentSince: HybridTimestamp?
+        /// For a watched hash, when its next field expires; that changes the hash, but not its version.
+        package var deadline: WallTime?
 
-        package init(key: [UInt8], version: Version?, absentSince: HybridTimestamp? = nil) {
+        package init(
+            key: [UInt8], version: Version?, absentSince: HybridTimestamp? = nil, deadline: WallTime? = nil
+        ) {
             self.key = key
             self.version = version
             self.absentSince = absentSince
+            self.deadline = deadline
         }
     }
 

@@ -5,22 +5,23 @@ package struct CollectionCopy: Sendable {
     package let kind: CollectionKind
     /// The collection in the form in which a store would keep it.
     private var stored: [UInt8]
+    private var now = WallTime(milliseconds: 0)
 
     package init(_ kind: CollectionKind) {
         self.kind = kind
         stored = CollectionBody(kind, base: 0, floor: 0).flatForm
     }
 
-    /// `nil` unless the bytes are the flat form of such a collection; it lacks the fields that have expired by `now`.
+    /// `nil` unless the bytes are the flat form of such a collection; operations skip the fields that have expired by `now`.
     package init?(_ kind: CollectionKind, flat bytes: [UInt8], at now: WallTime? = nil) {
         let stored: [UInt8]? = ByteView.lend(bytes.span) { view in
-            guard var body = CollectionBody(kind, flat: view) else { return nil }
-            if let now, body.header.hasExpiries { _ = body.expireFields(at: now) }
+            guard let body = CollectionBody(kind, flat: view) else { return nil }
             return StoredCollection(body, hasJournal: false, limit: .max / 256).bytes
         }
         guard let stored else { return nil }
         self.kind = kind
         self.stored = stored
+        if let now { self.now = now }
     }
 
     package var flatForm: [UInt8] {
@@ -33,14 +34,14 @@ package struct CollectionCopy: Sendable {
     package mutating func carryOut(_ operand: [UInt8], limit: Int, mayDiverge: Bool = false) -> (
         result: CollectionResult, effects: [UInt8]
     ) {
-        let kind = kind
+        let (kind, now) = (kind, now.milliseconds)
         var (effects, replacement) = ([UInt8](), [UInt8]?.none)
         // Safe because nothing else uses the array while the collection is edited in it.
         let result = unsafe stored.withUnsafeMutableBytes { bytes in
             let body = unsafe CollectionBody.stored(kind, in: bytes)
             var editor = CollectionEditor(body, stamp: 1, notesEffects: true)
             let result = ByteView.lend(operand.span) { operand in
-                guard let run = OperationRun(operand, limit: limit, mayDiverge: mayDiverge) else {
+                guard let run = OperationRun(operand, limit: limit, mayDiverge: mayDiverge, at: now) else {
                     return CollectionResult(.unknownOperation)
                 }
                 return run.head.kind == kind ? run.carryOut(with: &editor) : CollectionResult(.wrongKind)

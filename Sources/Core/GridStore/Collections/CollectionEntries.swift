@@ -43,8 +43,11 @@ package struct CollectionEntries {
         defer { if holding == nil, !countsAsRead { store.trim(afterWriting: key, at: now) } }
         return try store.shard(of: fingerprint.slot).withLock(unless: holding) { (shard) throws(StoreError) in
             let found = shard.location(of: key, fingerprint)
+            var hasEnded = shard.table.hasEnded(found?.entry, at: now)
             if countsAsRead {
-                let outcome = ReadOutcome(reading: found?.entry, shard.table.shared.tags) { $0 <= now }
+                let outcome =
+                    hasEnded
+                    ? .expired : ReadOutcome(reading: found?.entry, shard.table.shared.tags) { $0 <= now }
                 let hitCount = shard.count(outcome, of: fingerprint)
                 if _slowPath(HotKeys.isNoted(hitCount)), outcome == .hit {
                     store.reader.noteHotKey(key, fingerprint)
@@ -53,6 +56,8 @@ package struct CollectionEntries {
             let location = shard.unexpired(found, of: key, fingerprint, at: now)
             let (entry, head) = (location?.entry, OperationHead(operand))
             var (metadata, isLive) = (entry?.metadata, entry?.isLive(at: now) == true)
+            // A collection whose key has expired may be gone by now.
+            if _slowPath(hasEnded) { (hasEnded, isLive) = (entry?.isCollection == true, false) }
             if let entry, entry.isInvalidated(by: shard.table.shared.tags) {
                 (metadata, isLive) = (.tombstone(version: entry.version), false)
             }
@@ -60,8 +65,20 @@ package struct CollectionEntries {
             try Admission(of: store).check(operation: operand, forKey: key)
             return try shard.withCollection(at: location, key, fingerprint, operand, at: now) {
                 (held, operand, shard) throws(StoreError) in
-                try held.carryOut(head, operand, terms, in: &shard)
+                try held.carryOut(head, operand, terms, hasEnded: hasEnded, in: &shard)
             }
+        }
+    }
+
+    /// When the next field of the hash under `key` expires; `nil` if none does.
+    package func nextFieldExpiry(ofKey key: Span<UInt8>, at now: WallTime) -> WallTime? {
+        let fingerprint = store.fingerprint(of: key)
+        return store.shard(of: fingerprint.slot).withLock { shard in
+            let time = shard.table.fieldClock.time(at: now).milliseconds
+            return shard.location(of: key, fingerprint)?.entry.withCollection {
+                $0.earliestExpiry(after: time)
+            }?
+            .map { WallTime(milliseconds: $0) }
         }
     }
 
@@ -89,6 +106,8 @@ package enum CollectionExtent: Hashable, Sendable {
     case whole
     /// No elements.
     case outline
+    /// Like `outline`, for a client: a hash whose fields have all expired by then is an expired entry without bytes, which no owner merges.
+    case visible(at: WallTime)
     /// A patch from this version if the journal reaches back that far; otherwise the whole collection.
     case changes(since: Version)
     /// Like `changes`, but without elements if the result would exceed ``briefByteCount`` bytes.
@@ -122,11 +141,11 @@ final class CollectionPolicy: Sendable {
 extension Shard {
     mutating func operate(
         _ operand: Span<UInt8>, _ change: CollectionChange, forKey key: Span<UInt8>,
-        _ fingerprint: KeyFingerprint,
-        at now: WallTime
+        _ fingerprint: KeyFingerprint, hasEnded: Bool, at now: WallTime
     ) throws(StoreError) -> CollectionReport {
         try withCollection(key, fingerprint, operand, at: now) { (held, operand, shard) throws(StoreError) in
-            try held.carryOut(OperationHead(reading: operand), operand, change, in: &shard)
+            try held.carryOut(
+                OperationHead(reading: operand), operand, change, hasEnded: hasEnded, in: &shard)
         }
     }
 
@@ -180,7 +199,7 @@ extension Entry {
         // Safe because the lock keeps the bytes in place.
         let stored = unsafe storedBytes
         guard unsafe stored[0] == CollectionForm.paged.rawValue else { return body(unsafe stored.span) }
-        let bytes = extent == .outline ? [] : withCollection { $0.sentForm(extent, of: version) } ?? []
+        let bytes = withCollection { $0.sentForm(extent, of: version) } ?? []
         return body(bytes.span)
     }
 }
@@ -191,7 +210,8 @@ extension CollectionBody {
         var patch: [UInt8]?
         switch extent {
         case .changes(let base), .brief(let base?): patch = self.patch(from: base, to: version)
-        case .whole, .outline, .brief(nil): break
+        case .whole, .brief(nil): break
+        case .outline, .visible: return []
         }
         if case .brief = extent, patch?.count ?? header.elements.byteCount > CollectionExtent.briefByteCount {
             return []

@@ -31,6 +31,9 @@ struct CollectionJoin {
         expiry = newer.expiry
     }
 
+    /// Fields that had expired before the newer write make no difference: owners sweep them at different moments.
+    private var time: UInt64 { newer.version.timestamp.wall.milliseconds }
+
     /// Whether the elements of the older state matter; those that had expired before the newer write do not.
     var needsOlderElements: Bool {
         older.collectionKind == newer.collectionKind && newer.collectionKind?.mergesElements == true
@@ -44,7 +47,7 @@ struct CollectionJoin {
         guard body.kind.mergesElements, older.collectionKind != body.kind, !older.version.standsForLoss,
             stamp > body.floor
         else { return }
-        showsOther = body.dropRecords { $1.stamp <= stamp }
+        drop(from: &body) { $1.stamp <= stamp }
         body.header.floor = stamp
         hasChanged = true
         settleExpiry(of: &body, offered: InheritedExpiry())
@@ -53,20 +56,31 @@ struct CollectionJoin {
     mutating func merge(_ other: borrowing CollectionBody, into body: inout CollectionBody) {
         let (floor, otherFloor) = (body.floor, other.floor)
         if other.header.hasExpiries { body.allowExpiries() }
-        if otherFloor > 0 { showsOther = body.dropRecords { $1.stamp <= otherFloor && other[$0] == nil } }
-        hasChanged = showsOther || otherFloor > floor
+        if otherFloor > 0 { drop(from: &body) { $1.stamp <= otherFloor && other[$0] == nil } }
+        if otherFloor > floor { hasChanged = true }
         other.forEachMember { member, element in
             body.update(member) { own in
                 guard own.map({ Self.isEarlier($0, than: element) }) ?? (element.stamp > floor) else {
                     return nil
                 }
-                if own?.value != nil || element.value != nil { showsOther = true }
+                if own?.value(at: time) != nil || element.value(at: time) != nil { showsOther = true }
                 hasChanged = true
                 return element
             }
         }
         body.header.floor = max(floor, otherFloor)
         settleExpiry(of: &body, offered: InheritedExpiry(of: older, other.header.inheritedExpiry))
+    }
+
+    private mutating func drop(
+        from body: inout CollectionBody, where isDropped: (ByteView, CollectionBody.Element) -> Bool
+    ) {
+        body.dropRecords { member, element in
+            guard isDropped(member, element) else { return false }
+            if element.value != nil { hasChanged = true }
+            if element.value(at: time) != nil { showsOther = true }
+            return true
+        }
     }
 
     /// A result without elements has no expiry, but keeps that of its inputs for a later merge.
@@ -79,13 +93,13 @@ struct CollectionJoin {
         }
         if body.header.inheritedExpiry.stamp != 0 { expiry = body.header.inheritedExpiry.expiry }
         if body.count > 0, expiry != newer.expiry { showsOther = true }
-        if showsOther { digest = Self.digest(of: body) }
+        if showsOther { digest = digest(of: body) }
     }
 
-    private static func digest(of body: borrowing CollectionBody) -> UInt64 {
+    private func digest(of body: borrowing CollectionBody) -> UInt64 {
         var sum: UInt64 = 0
         body.forEachMember { member, element in
-            guard let value = element.value else { return }
+            guard let value = element.value(at: time) else { return }
             var hash = StableHash()
             member.withSpan { hash.combine($0) }
             value.withSpan { hash.combine($0) }

@@ -1,7 +1,7 @@
 private import GridCollections
 import GridDeterminism
 
-/// Removes the expired fields of hashes that are not being accessed.
+/// Removes the expired fields of hashes, which operations only skip.
 ///
 /// It looks only at pages on which a field is due.
 struct FieldExpirySweep {
@@ -20,15 +20,30 @@ struct FieldExpirySweep {
             pageNumber = number
             // Copies the keys first, because storing one hash again may move the others.
             for (key, fingerprint) in takeKeys(ofPage: number, &shard.table, at: now, result: &result) {
-                // Without room for the changed copy the hash counts as evicted.
-                let hasMore = try? shard.withCollection(key.span, fingerprint, at: now) {
-                    (held, _, shard) throws(StoreError) in
-                    try held.expireFields(limit: Self.stepFieldCount, in: &shard)
-                }
-                if hasMore == true { result.visitedCount += Self.stepFieldCount }
+                result.visitedCount += expireFields(ofKey: key.span, fingerprint, in: &shard, at: now)
             }
         }
         return true
+    }
+
+    /// Takes one step in a hash; returns how many fields it has removed.
+    private mutating func expireFields(
+        ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, in shard: inout Shard, at now: WallTime
+    ) -> Int {
+        let wasUsed = shard.location(of: key, fingerprint)?.entry.marks.contains(.used)
+        // Without room for the changed copy the hash counts as evicted.
+        let count = try? shard.withCollection(key, fingerprint, at: now) {
+            (held, _, shard) throws(StoreError) in
+            try held.expireFields(limit: Self.stepFieldCount, in: &shard)
+        }
+        guard let count, let stored = shard.location(of: key, fingerprint) else { return 0 }
+        // Storing counts as a use, which would protect an idle hash from eviction.
+        if wasUsed == false { stored.entry.remove(.used) }
+        // A hash with more to remove may have moved to a page that the sweep has passed.
+        if count == Self.stepFieldCount {
+            pageNumber = min(pageNumber, shard.table.arena.pageNumber(of: stored.reference))
+        }
+        return count
     }
 
     private func takeKeys(

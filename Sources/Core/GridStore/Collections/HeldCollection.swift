@@ -33,68 +33,66 @@ struct HeldCollection: ~Copyable {
     // MARK: Operations
 
     /// Carries out an operation; the key must hold nothing live, or a collection of its kind, unless it is replaced.
+    ///
+    /// If the key holds a collection that `hasEnded`, the operation begins a new one.
     consuming func carryOut(
-        _ head: OperationHead?, _ operand: ByteView, _ change: CollectionChange, in shard: inout Shard
+        _ head: OperationHead?, _ operand: ByteView, _ change: CollectionChange, hasEnded: Bool,
+        in shard: inout Shard
     ) throws(StoreError)
         -> CollectionReport
     {
         guard let head, head.isRead || change.version != nil else {
             return CollectionReport(result: CollectionResult(.unknownOperation))
         }
-        let run = OperationRun(head, of: operand, limit: limit(in: shard), mayDiverge: mayDiverge)
         let held = location?.entry.version
         // A merge may have given the entry a timestamp that is ahead of this node's clock.
         let version = change.version.map { $0.following(held) }
         let stamp = version?.timestamp.packed ?? 0
         var editor = CollectionEditor(
-            body(for: head, stamp: stamp, in: &shard), stamp: stamp, notesEffects: false)
+            body(for: head, stamp: stamp, hasEnded: hasEnded, in: &shard), stamp: stamp, notesEffects: false)
         let isInPlace = editor.body.memory.isBorrowed
-        let hasExpired =
-            _slowPath(editor.body.header.hasExpiries) && expireFields(of: &editor.body, in: &shard)
+        let time = _slowPath(editor.body.header.hasExpiries) ? shard.table.fieldClock.time(at: now) : now
+        let run = OperationRun(
+            head, of: operand, limit: limit(in: shard), mayDiverge: mayDiverge, at: time.milliseconds)
         if hasJournal, editor.body.header.journal.capacity > 0, !run.head.isRead { editor.effects = [] }
         let result = run.carryOut(with: &editor)
         guard let version, editor.hasChanged || run.head.code == .apply && result.status == .done else {
             location?.entry.noteUse()
             // A trial is rolled back, but may have moved records, so the header has to be saved.
-            if hasExpired || isInPlace && run.head.code == .trial, let held = location?.entry.metadata {
+            if isInPlace, run.head.code == .trial, let held = location?.entry.metadata {
                 try store(editor.body, held.version, held.expiry, in: &shard)
             }
             return CollectionReport(result: result)
+        }
+        if _slowPath(hasEnded || editor.earliestReplacedExpiry <= run.now), let entry = location?.entry {
+            if hasEnded {
+                shard.table.tellEnd(of: entry, replacedBy: version, isAdded: editor.body.count > 0, at: now)
+            } else {
+                shard.table.tellExpiry(
+                    ofFieldsUpTo: editor.earliestReplacedExpiry, of: entry,
+                    remainingCount: max(1, editor.body.count))
+            }
         }
         concludeWrite(to: &editor.body, in: &shard)
         if let held, let effects = editor.effects {
             ByteView.lend(effects.span) { note($0, from: held, to: version, in: &editor.body) }
         }
-        try store(editor.body, version, change.expiry, in: &shard)
+        // Unlike `store`, this does not move the collection's header before it has to; see `gridbench sessions`.
+        if !storeInPlace(&editor.body, version, change.expiry, in: &shard) {
+            try storeAnew(editor.body, version, change.expiry, in: &shard)
+        }
         return CollectionReport(result: result, version: version)
     }
 
-    /// Removes up to `limit` expired fields of a hash; returns whether more are due.
-    consuming func expireFields(limit: Int, in shard: inout Shard) throws(StoreError) -> Bool {
-        guard let held = location?.entry.metadata, var body = location?.entry.body,
-            expireFields(of: &body, limit: limit, in: &shard)
-        else { return false }
-        let hasMore = body.earliestExpiry ?? .max <= now.milliseconds
+    /// Removes up to `limit` expired fields of a hash, which keeps its version; returns how many.
+    consuming func expireFields(limit: Int, in shard: inout Shard) throws(StoreError) -> Int {
+        guard let entry = location?.entry, var body = entry.body else { return 0 }
+        let (held, expired) = (entry.metadata, body.expiredFields(at: now.milliseconds, limit: limit))
+        guard expired.count > 0 else { return 0 }
+        body.expire(expired.members)
+        shard.table.tellExpiry(ofFieldsUpTo: expired.latestExpiry, of: entry, remainingCount: body.count)
         try store(body, held.version, held.expiry, in: &shard)
-        return hasMore
-    }
-
-    /// Returns whether any field has expired; the hash then has to be stored.
-    @inline(never)
-    private func expireFields(of body: inout CollectionBody, limit: Int = .max, in shard: inout Shard) -> Bool
-    {
-        guard let entry = location?.entry, let expiry = body.expireFields(at: now, limit: limit) else {
-            return false
-        }
-        shard.table.recallCopies(of: entry)
-        // Observers tell events apart by version, but the hash keeps its version, so the event gets one derived from the expiry.
-        let stamp = HybridTimestamp(wall: WallTime(milliseconds: expiry), counter: 0)
-        let version = Version(timestamp: stamp, origin: OriginTag(rawValue: UInt32(body.count)))
-        key.withSpan { [observer = shard.table.observer, isEmptied = body.count == 0] key in
-            observer?(.fieldsExpired, key, version)
-            if isEmptied { observer?(.emptied, key, entry.version) }
-        }
-        return true
+        return expired.count
     }
 
     /// Gives the live collection a new version and expiry.
@@ -116,9 +114,12 @@ struct HeldCollection: ~Copyable {
 
     /// The collection that an operation works on: the live one, the removal records of an emptied one, or a new one.
     @inline(__always)
-    private func body(for head: OperationHead, stamp: UInt64, in shard: inout Shard) -> CollectionBody {
-        guard head.code != .replace, let entry = location?.entry, entry.collectionKind == head.kind,
-            !entry.isExpired(at: now), stamp > 0 || !entry.isTombstone, let body = entry.body
+    private func body(for head: OperationHead, stamp: UInt64, hasEnded: Bool, in shard: inout Shard)
+        -> CollectionBody
+    {
+        guard head.code != .replace, !hasEnded, let entry = location?.entry,
+            entry.collectionKind == head.kind,
+            stamp > 0 || !entry.isTombstone, let body = entry.body
         else { return CollectionBody(head.kind, base: stamp, floor: floor(below: stamp, in: &shard)) }
         return body
     }
@@ -281,14 +282,22 @@ struct HeldCollection: ~Copyable {
     private consuming func store(
         _ body: consuming CollectionBody, _ version: Version, _ expiry: WallTime?, in shard: inout Shard
     ) throws(StoreError) {
-        if let location, location.entry.isTombstone == (body.count == 0),
-            body.saveInPlace(hasJournal: hasJournal)
-        {
-            shard.table.restamp(location, version: version, expiry: body.count > 0 ? expiry : nil)
-            if case let chores = body.chores, !chores.isEmpty { shard.table.note(chores, at: location) }
-            return
+        if !storeInPlace(&body, version, expiry, in: &shard) {
+            try storeAnew(body, version, expiry, in: &shard)
         }
-        try storeAnew(body, version, expiry, in: &shard)
+    }
+
+    /// Saves a collection where it lies, if its form still suits it; this moves and frees nothing.
+    @inline(__always)
+    private func storeInPlace(
+        _ body: inout CollectionBody, _ version: Version, _ expiry: WallTime?, in shard: inout Shard
+    ) -> Bool {
+        guard let location, location.entry.isTombstone == (body.count == 0),
+            body.saveInPlace(hasJournal: hasJournal)
+        else { return false }
+        shard.table.restamp(location, version: version, expiry: body.count > 0 ? expiry : nil)
+        if body.hasManyRemovals || body.header.hasExpiries { shard.table.note(body.chores, at: location) }
+        return true
     }
 
     @inline(never)

@@ -5,6 +5,9 @@ struct PageFieldExpiries {
     /// In milliseconds since 1970, by the number of the page.
     private var times: [UInt64] = []
 
+    /// Whether the shard has held a field with an expiry.
+    var isInUse: Bool { !times.isEmpty }
+
     mutating func note(_ expiry: UInt64, onPage number: Int) {
         if number >= times.count { times += repeatElement(.max, count: number + 1 - times.count) }
         times[number] = min(times[number], expiry)

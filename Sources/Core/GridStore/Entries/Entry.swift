@@ -85,9 +85,16 @@ import Synchronization
     var isCompressed: Bool { @inline(__always) get { flags & Self.compressedFlag != 0 } }
     var isLabelled: Bool { @inline(__always) get { flags & Self.labelledFlag != 0 } }
     var isCollection: Bool { @inline(__always) get { flags >> Self.kindShift != 0 } }
-    var collectionKind: CollectionKind? { CollectionKind(rawValue: flags >> Self.kindShift) }
+    var collectionKind: CollectionKind? {
+        @inline(__always) get { CollectionKind(rawValue: flags >> Self.kindShift) }
+    }
     /// Whether it is a tombstone, or has only a label.
     var isValueless: Bool { @inline(__always) get { flags & (Self.tombstoneFlag | Self.voidFlag) != 0 } }
+
+    /// Whether it has a value that is no collection.
+    var isString: Bool {
+        @inline(__always) get { flags & (Self.tombstoneFlag | Self.voidFlag | 7 << Self.kindShift) == 0 }
+    }
 
     var labelByteCount: Int {
         @inline(__always) get { isLabelled ? label.byteCount : 0 }

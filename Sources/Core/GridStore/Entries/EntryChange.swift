@@ -32,9 +32,9 @@ package enum EntryChange: Hashable, Sendable {
         return if case .swap = self { true } else { false }
     }
 
-    /// Calls `decide` with the metadata and live value of `held`; the shard must be locked.
+    /// Calls `decide` with the metadata and live value of `held`, which has none if it `hasEnded`; the shard must be locked.
     init(
-        of held: Entry?, _ dictionary: LZ4Dictionary, _ fences: @autoclosure () -> TagFences,
+        of held: Entry?, hasEnded: Bool, _ dictionary: LZ4Dictionary, _ fences: @autoclosure () -> TagFences,
         readsValue: Bool,
         at now: WallTime, _ decide: ShardedStore.EntryDecision
     ) {
@@ -42,8 +42,9 @@ package enum EntryChange: Hashable, Sendable {
             self = decide(.tombstone(version: held.version), nil)
             return
         }
-        guard let held, held.isLive(at: now), readsValue || held.isRawValue else {
-            self = decide(held?.metadata, held?.isLive(at: now) == true ? Span() : nil)
+        let isLive = !hasEnded && held?.isLive(at: now) == true
+        guard let held, isLive, readsValue || held.isRawValue else {
+            self = decide(held?.metadata, isLive ? Span() : nil)
             return
         }
         guard !held.isCollection else {

@@ -84,6 +84,11 @@ struct Evictor {
 
     mutating func noteSweep(at now: WallTime) { sweptAt = now }
 
+    /// Whether an entry expires so soon after the last sweep that a wall clock which has passed its expiry is not far off.
+    func isDueAtNextSweep(_ entry: Entry) -> Bool {
+        sweptAt.map { entry.isExpired(at: $0 + .seconds(2)) } ?? true
+    }
+
     /// Resets the evictor after all entries were removed; the statistics are kept.
     mutating func removeAll() {
         handPageNumber = 0

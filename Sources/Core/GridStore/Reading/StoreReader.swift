@@ -146,7 +146,10 @@ final class StoreReader: Sendable {
         }
         return shards[number].withLock { state in
             let entry = directory.find(key, fingerprint)?.entry
-            let outcome = visit(entry, behind: directory.unsweptFence)
+            var clock = state.table.fieldClock
+            let hasEnded = entry?.endOfFields.map { clock.hasReached($0, hasPassed) } ?? false
+            state.table.fieldClock = clock
+            let outcome = hasEnded ? .expired : visit(entry, behind: directory.unsweptFence)
             _ = state.count(outcome, of: fingerprint)
             if outcome == .expired, let entry, let end = end(of: entry, hasPassed) {
                 state.endExpired(key, fingerprint, at: end)

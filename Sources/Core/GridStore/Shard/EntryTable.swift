@@ -49,6 +49,7 @@ struct EntryTable: ~Copyable {
     var endObserver: LabelledEntries.EndObserver?
     var copyRecall: ShardedStore.CopyRecall?
     var fieldExpiries = PageFieldExpiries()
+    var fieldClock = FieldClock()
     /// Whether an invalidated entry may lie where the ``InvalidationSweep`` has passed.
     var hasNewInvalidEntries = false
     /// Whether other shards have yet to make up for an entry that exceeds this one's share; see ``borrowMemory()``.

@@ -42,7 +42,7 @@ struct Shard: ~Copyable {
             let byteCount = Entry.byteCount(
                 keyByteCount: key.count, storedByteCount: value.count, encoding: metadata.encoding)
             // Most writes put a value in place of a value.
-            if !metadata.isTombstone, !location.entry.isValueless,
+            if !metadata.isTombstone, location.entry.isString,
                 max(byteCount, location.entry.byteCount) <= table.hugeEntryByteCount,
                 let place = table.freePlace(byteCount: byteCount)
             {
@@ -70,6 +70,11 @@ struct Shard: ~Copyable {
                 return try absorb(metadata, intoCollectionOf: key, fingerprint, at: now)
             case .equal: return .alreadyHeld
             case .greater: break
+            }
+            if table.hasEnded(location.entry, at: now) {
+                table.tellEnd(
+                    of: location.entry, replacedBy: metadata.version,
+                    isAdded: !metadata.isTombstone && !metadata.isVoid, at: now)
             }
         } else if !metadata.isLive(at: now), table.shared.horizon.isPastGrace(metadata.version, at: now),
             !metadata.isLabelled
@@ -182,11 +187,12 @@ struct Shard: ~Copyable {
         return try make(change, ofKey: key, fingerprint, newValue, storedAs: stored, encoding, at: now)
     }
 
-    private func liveLocation(of key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime)
+    private mutating func liveLocation(of key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime)
         -> HashIndex.Location?
     {
         guard let location = table.directory.find(key, fingerprint), !table.isFlushed(location.entry),
-            location.entry.isLive(at: now), !location.entry.isInvalidated(by: table.shared.tags)
+            location.entry.isLive(at: now), !location.entry.isInvalidated(by: table.shared.tags),
+            !table.hasEnded(location.entry, at: now)
         else { return nil }
         return location
     }
@@ -372,10 +378,13 @@ struct Shard: ~Copyable {
     /// Removes the value of `key` if it has expired, as the sweep would.
     ///
     /// Threads read the clock before they come here. Once one of them has found a value expired, another must not serve or renew it.
+    ///
+    /// The tombstone of a collection replaces the copies of the other owners too, so it waits until the trusted time agrees.
     @inline(never)
     mutating func endExpired(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime) {
         guard let location = table.directory.find(key, fingerprint), location.entry.isExpired(at: now),
-            !table.isFlushed(location.entry), !PlantedDefect.servedAfterExpiry.isPlanted
+            !table.isFlushed(location.entry), !PlantedDefect.servedAfterExpiry.isPlanted,
+            !location.entry.isCollection || evictor.isDueAtNextSweep(location.entry)
         else { return }
         evictor.end(location.entry, at: location.reference, now: now, &table)
         table.reclaimIfDue()

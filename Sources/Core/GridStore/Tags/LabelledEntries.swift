@@ -65,7 +65,9 @@ package struct LabelledEntries {
             try store.shard(of: fingerprint.slot).withLock(unless: holding) { (shard) throws(StoreError) in
                 shard.endExpired(key, fingerprint, at: now)
                 let held = store.heldEntry(key, fingerprint)
-                let change = change(of: held, showsLabel: seesKept, readsValue: true, at: now, decide)
+                let change = change(
+                    of: held, hasEnded: shard.table.hasEnded(held, at: now), showsLabel: seesKept,
+                    readsValue: true, at: now, decide)
                 try Admission(of: store).check(
                     change, storedByteCount: stored.count, forKey: key, over: held)
                 _ = try shard.make(
@@ -100,12 +102,15 @@ package struct LabelledEntries {
 
     /// Calls `decide`; with `showsLabel` it gets the label before the value, even for an expired entry that its label retains.
     func change(
-        of held: Entry?, showsLabel: Bool, readsValue: Bool, at now: WallTime,
+        of held: Entry?, hasEnded: Bool, showsLabel: Bool, readsValue: Bool, at now: WallTime,
         _ decide: ShardedStore.EntryDecision
     ) -> EntryChange {
         let dictionary = store.settings.dictionary
         guard showsLabel, let held, held.isLabelled, !held.isExpired(at: now), !held.isInvalidated(by: fences)
-        else { return EntryChange(of: held, dictionary, fences, readsValue: readsValue, at: now, decide) }
+        else {
+            return EntryChange(
+                of: held, hasEnded: hasEnded, dictionary, fences, readsValue: readsValue, at: now, decide)
+        }
         held.noteUse()
         let bytes = held.withStoredEntry(dictionary) { $0.labelAndValue }
         return decide(held.metadata, bytes.span)

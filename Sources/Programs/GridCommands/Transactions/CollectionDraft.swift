@@ -85,7 +85,8 @@ struct CollectionDraft: Sendable {
             result: CollectionResult, effects: [UInt8]
         )?
     {
-        guard let question = question(CollectionOperation(.trial, of: kind).appending(effects, operand)),
+        let trial = CollectionOperation(.trial, of: kind, first: Int64(source?.now.milliseconds ?? 0))
+        guard let question = question(trial.appending(effects, operand)),
             var result = findings.result(of: question)
         else { return nil }
         trialCount += 1

@@ -36,6 +36,14 @@ struct CollectionBody: ~Copyable {
         let value: ByteView?
         /// When a field of a hash expires, in milliseconds since 1970; zero for never.
         var expiry: UInt64 = 0
+
+        /// Zero wraps around, and so is later than any time.
+        @inline(__always)
+        func isExpired(at now: UInt64) -> Bool { expiry &- 1 < now }
+
+        /// The value, unless it was removed or has expired.
+        @inline(__always)
+        func value(at now: UInt64) -> ByteView? { isExpired(at: now) ? nil : value }
     }
 
     /// All removal records are dropped once they outnumber both this limit and the elements.
@@ -144,17 +152,17 @@ struct CollectionBody: ~Copyable {
         if let record { old = element(of: record) }
         guard let new = decide(old) else { return }
         guard record != nil || new != nil else { return }
+        let oldScore = score(of: old)
         guard _fastPath(!header.hasExpiries) else {
-            return replaceField(member, at: position, record, oldExpiry: old?.expiry ?? 0, with: new)
+            return replaceField(member, at: position, record, oldScore: oldScore, with: new)
         }
-        let oldScore = header.hasRanking ? old?.value?.word(at: 0).byteSwapped : nil
         replace(member, at: position, record, with: new)
         if header.hasRanking { rerank(member, from: oldScore, to: new?.value) }
     }
 
     @inline(never)
     private mutating func replaceField(
-        _ member: ByteView, at position: RecordRun.Position, _ record: ElementRecord?, oldExpiry: UInt64,
+        _ member: ByteView, at position: RecordRun.Position, _ record: ElementRecord?, oldScore: UInt64?,
         with new: Element?
     ) {
         var bytes = ExpiryPrefix.bytes(of: new?.expiry ?? 0)
@@ -164,9 +172,7 @@ struct CollectionBody: ~Copyable {
                 member, at: position, record,
                 with: new.map { Element(stamp: $0.stamp, value: $0.value == nil ? nil : bytes) })
             guard header.hasRanking else { return }
-            rerank(
-                member, from: oldExpiry == 0 ? nil : ExpiryPrefix.rank(of: oldExpiry),
-                to: bytes[0] == 0 ? nil : bytes.part(from: 0, count: 8))
+            rerank(member, from: oldScore, to: bytes[0] == 0 ? nil : bytes.part(from: 0, count: 8))
         }
     }
 
@@ -194,17 +200,37 @@ struct CollectionBody: ~Copyable {
 
     mutating func set(_ member: ByteView, to element: Element?) { update(member) { _ in .some(element) } }
 
-    /// Drops the records that `isDropped` names; returns whether an element was among them.
-    @discardableResult
-    mutating func dropRecords(where isDropped: (ByteView, Element) -> Bool) -> Bool {
-        var members: [UInt8] = []
-        forEachMember { if isDropped($0, $1) { members.append(counted: $0) } }
-        let before = count
-        ByteView.lend(members.span) { members in
-            var cursor = ByteCursor(members)
-            while let member = cursor.readCounted() { set(member, to: nil) }
+    /// Drops the records that `isDropped` names, in one pass.
+    mutating func dropRecords(where isDropped: (ByteView, Element) -> Bool) {
+        var (elements, ranked, removals) = (header.elements, [UInt8](), (count: 0, byteCount: 0))
+        elements.removeAll(in: memory) { record in
+            let element = element(of: record)
+            guard isDropped(record.member, element) else { return false }
+            if record.isRemoved {
+                removals = (removals.count + 1, removals.byteCount + record.byteCount)
+            } else if let score = score(of: element) {
+                ranked.append(number: score)
+                ranked.append(counted: record.member)
+            }
+            return true
         }
-        return count < before
+        header.elements = elements
+        header.removalCount -= removals.count
+        header.removalByteCount -= removals.byteCount
+        ByteView.lend(ranked.span) { ranked in
+            var cursor = ByteCursor(ranked)
+            while let score = cursor.readNumber(), let member = cursor.readCounted() {
+                rerank(member, from: score, to: nil)
+            }
+        }
+    }
+
+    /// The score under which an element is in the ranking, if it is.
+    @inline(__always)
+    private func score(of element: Element?) -> UInt64? {
+        guard header.hasRanking, let element else { return nil }
+        guard _slowPath(header.hasExpiries) else { return element.value?.word(at: 0).byteSwapped }
+        return element.expiry == 0 ? nil : ExpiryPrefix.rank(of: element.expiry)
     }
 
     /// Forgets the removals up to `horizon` if there are many, and all if there are too many.

@@ -28,6 +28,11 @@ enum CollectionForm: UInt8, BitwiseCopyable {
 
     static var flatHeaderByteCount: Int { 17 }
 
+    /// Whether a stored collection that begins with this byte has to be opened to learn of its expiries.
+    static func mayHaveExpiries(_ first: UInt8) -> Bool {
+        first & expiriesBit != 0 || first == paged.rawValue
+    }
+
     init?(of bytes: ByteView) { self.init(rawValue: bytes.isEmpty ? .max : bytes[0] & ~Self.expiriesBit) }
 }
 

@@ -92,6 +92,8 @@ struct PageTable: BitwiseCopyable {
         memory.move((count - index) * Self.stride, from: start + Self.stride, to: start)
     }
 
+    mutating func keepFirst(_ keptCount: Int) { count = min(count, keptCount) }
+
     /// A short range of pages that includes the page of a 48-bit hash; hashes are uniform, so two interpolation steps usually find one.
     @inline(__always)
     func neighbourhood(ofHash hash: UInt64, in memory: borrowing ImageMemory) -> Range<Int> {

@@ -253,6 +253,33 @@ struct RecordRun: BitwiseCopyable {
         }
     }
 
+    /// Removes the records that `isRemoved` names from a run by hash, in one pass over its pages.
+    mutating func removeAll(in memory: borrowing ImageMemory, where isRemoved: (ElementRecord) -> Bool) {
+        var keptCount = 0
+        for index in 0..<pages.count {
+            var page = pages.page(index, in: memory)
+            let bytes = page.bytes(in: memory)
+            var (offset, used, removedLiveCount) = (0, 0, 0)
+            while let record = ElementRecord(in: bytes, at: offset) {
+                if isRemoved(record) {
+                    if !record.isRemoved { removedLiveCount += 1 }
+                } else {
+                    if used < offset {
+                        memory.move(record.byteCount, from: page.offset + offset, to: page.offset + used)
+                    }
+                    used += record.byteCount
+                }
+                offset += record.byteCount
+            }
+            (byteCount, liveCount) = (byteCount - (page.used - used), liveCount - removedLiveCount)
+            (page.used, page.liveCount) = (used, page.liveCount - removedLiveCount)
+            guard used > 0 || keptCount == 0 && index == pages.count - 1 else { continue }
+            pages.set(page, at: keptCount, in: memory)
+            keptCount += 1
+        }
+        pages.keepFirst(keptCount)
+    }
+
     /// Moves the later half of a page, or that with the greater hashes, into a new one.
     private mutating func split(_ index: Int, in memory: inout ImageMemory) {
         var lower = pages.page(index, in: memory)
@@ -290,6 +317,29 @@ struct RecordRun: BitwiseCopyable {
     }
 
     // MARK: Packing
+
+    /// The same pages in other memory, where `write` puts each record and advances the offset; a live one may grow by `growth` bytes.
+    func rewritten(
+        from source: borrowing ImageMemory, into target: inout ImageMemory, growth: Int,
+        write: (ElementRecord, borrowing ImageMemory, _ offset: inout Int) -> Void
+    ) -> RecordRun {
+        var run = RecordRun(order)
+        for index in 0..<pages.count {
+            let old = pages.page(index, in: source)
+            var page = PageTable.Page(capacity: old.used + growth * old.liveCount, in: &target)
+            var (offset, end) = (0, page.offset)
+            while let record = ElementRecord(in: old.bytes(in: source), at: offset) {
+                write(record, target, &end)
+                offset += record.byteCount
+            }
+            (page.key, page.used, page.liveCount) = (old.key, end - page.offset, old.liveCount)
+            precondition(page.used <= page.capacity, "a page has grown to \(page.used) bytes")
+            run.pages.insert(page, at: index, in: &target)
+            run.byteCount += page.used
+        }
+        run.liveCount = liveCount
+        return run
+    }
 
     /// The same records in other memory: sparse neighbours become one page, and each gets `slack` percent of room.
     func packed(from source: borrowing ImageMemory, into target: inout ImageMemory, slack: Int) -> RecordRun {

@@ -31,7 +31,6 @@ struct CollectionChores {
 }
 
 extension CollectionBody {
-    @inline(__always)
     var chores: CollectionChores {
         CollectionChores(
             hasManyRemovals: hasManyRemovals, earliestExpiry: header.hasExpiries ? earliestExpiry : nil)

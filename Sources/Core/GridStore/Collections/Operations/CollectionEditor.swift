@@ -23,6 +23,8 @@ struct CollectionEditor: ~Copyable {
     /// The effects so far; `nil` if they are not being recorded.
     var effects: [UInt8]?
     private(set) var hasChanged = false
+    /// The earliest expiry among the fields that were overwritten or removed.
+    private(set) var earliestReplacedExpiry = UInt64.max
     /// The undo log; `nil` outside of a trial.
     private var inverses: [Inverse]?
 
@@ -33,28 +35,29 @@ struct CollectionEditor: ~Copyable {
         effects = notesEffects ? [] : nil
     }
 
-    /// Sets a member's value, or removes the member for `nil`, if `isWanted` accepts its current value; returns whether it did.
+    /// Sets a member's value, or removes the member for `nil`, if `isWanted` accepts its current record; returns whether it did.
     ///
     /// Only a field of a hash with a value has an `expiry`.
     @discardableResult
     @inline(__always)
     mutating func put(
         _ member: ByteView, _ value: ByteView?, expiry: UInt64 = 0,
-        if isWanted: (ByteView?) -> Bool = { _ in true }
+        if isWanted: (CollectionBody.Element?) -> Bool = { _ in true }
     ) -> Bool {
         if _slowPath(expiry != 0) { body.allowExpiries() }
-        var (isMade, inverse) = (false, Inverse?.none)
+        var (isMade, inverse, oldExpiry) = (false, Inverse?.none, UInt64(0))
         body.update(member) { [stamp, isTrial = inverses != nil] old in
-            guard isWanted(old?.value) else { return nil }
+            guard isWanted(old) else { return nil }
             if isTrial {
                 inverse = .member(
                     member.copy, stamp: old?.stamp, value: old?.value?.copy, expiry: old?.expiry ?? 0)
             }
-            isMade = true
+            (isMade, oldExpiry) = (true, old?.expiry ?? 0)
             return CollectionBody.Element(stamp: stamp, value: value, expiry: expiry)
         }
         guard isMade else { return false }
         hasChanged = true
+        if _slowPath(oldExpiry != 0) { earliestReplacedExpiry = min(earliestReplacedExpiry, oldExpiry) }
         if let inverse { inverses?.append(inverse) }
         if _slowPath(expiry != 0) {
             effects?.append((value == nil ? Effect.remove : .putExpiring).rawValue)

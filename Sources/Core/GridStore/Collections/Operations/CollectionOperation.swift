@@ -30,7 +30,8 @@ package struct CollectionOperation: Sendable {
         /// Returns the collection in its flat form; see ``CollectionForm``.
         case export = 8
         /// A dry run: applies the effects in the first item, runs the operation in the second, and rolls both back. It returns the
-        /// operation's effects, followed by the items of its result.
+        /// operation's effects, followed by the items of its result. A positive `first` is the time by which fields count as expired,
+        /// so that all trials of a transaction see the same.
         case trial = 9
         /// Returns when each hash field expires, in units of `first` milliseconds since `second`; −1 for never, −2 for a missing field.
         case expiries = 10

@@ -30,7 +30,7 @@ struct ExpiryOperation {
         guard (1...1_000).contains(unit), origin >= 0 else { return nil }
         var (result, cursor) = (CollectionResult(), run.cursor)
         while let member = cursor.readCounted() {
-            guard let element = body[member], element.value != nil else {
+            guard let element = run.element(member, in: body) else {
                 result.append(number: Outcome.missing.rawValue)
                 continue
             }
@@ -47,7 +47,7 @@ struct ExpiryOperation {
         var (result, cursor) = (CollectionResult(), run.cursor)
         while let member = cursor.readCounted() {
             // The value must not be a view of the collection while that changes.
-            let old = editor.body[member]
+            let old = run.element(member, in: editor.body)
             let (value, outcome) = (old?.value?.copy ?? [], outcome(for: old))
             ByteView.lend(value.span) { value in
                 if run.has(.withValues) {
@@ -63,7 +63,7 @@ struct ExpiryOperation {
     }
 
     private func outcome(for old: CollectionBody.Element?) -> Outcome {
-        guard let old, old.value != nil else { return .missing }
+        guard let old else { return .missing }
         guard expiry != 0 || run.has(.removes) else { return old.expiry == 0 ? .withoutExpiry : .changed }
         let present = old.expiry == 0 ? .max : old.expiry
         guard !run.has(old.expiry == 0 ? .ifPresent : .ifAbsent), !run.has(.ifGreater) || expiry > present,
@@ -73,10 +73,14 @@ struct ExpiryOperation {
     }
 
     func put(_ editor: inout CollectionEditor) -> CollectionResult? {
-        var (cursor, isWanted) = (run.cursor, !run.has(editor.body.count > 0 ? .ifEmpty : .ifNotEmpty))
+        var (cursor, isWanted) = (
+            run.cursor, !run.has(run.hasElements(&editor) ? .ifEmpty : .ifNotEmpty)
+        )
         while let member = cursor.readCounted() {
             guard cursor.readCounted() != nil else { return nil }
-            if run.has(editor.body[member]?.value == nil ? .ifPresent : .ifAbsent) { isWanted = false }
+            if run.has(run.element(member, in: editor.body) == nil ? .ifPresent : .ifAbsent) {
+                isWanted = false
+            }
         }
         guard isWanted else { return CollectionResult() }
         if expiry != 0, !run.has(.removes), !hasRoom(in: editor.body, skipsValues: true) {
@@ -87,8 +91,8 @@ struct ExpiryOperation {
             if run.has(.removes) {
                 editor.put(member, nil)
             } else {
-                editor.put(
-                    member, value, expiry: run.head.first < 0 ? editor.body[member]?.expiry ?? 0 : expiry)
+                let expiry = run.head.first < 0 ? run.element(member, in: editor.body)?.expiry ?? 0 : expiry
+                editor.put(member, value, expiry: expiry)
             }
         }
         return CollectionResult(number: 1)

@@ -12,7 +12,7 @@ struct MemberOperation {
     func get(in body: borrowing CollectionBody) -> CollectionResult {
         var (result, cursor) = (CollectionResult(), run.cursor)
         while let member = cursor.readCounted(), result.items.count <= 2 * run.limit {
-            let value = body[member]?.value
+            let value = body[member]?.value(at: run.now)
             if run.has(.countsOnly) {
                 result.number += Int64(run.has(.withValues) ? value?.count ?? 0 : value == nil ? 0 : 1)
             } else {
@@ -23,8 +23,8 @@ struct MemberOperation {
     }
 
     func list(_ body: borrowing CollectionBody) -> CollectionResult {
-        guard run.head.first <= 0 || body.count <= run.head.first else {
-            return CollectionResult(number: Int64(body.count))
+        if run.head.first > 0, case let count = Int64(body.count(at: run.now)), count > run.head.first {
+            return CollectionResult(number: count)
         }
         var result = CollectionResult()
         result.items.reserveCapacity(body.header.elements.byteCount)
@@ -32,7 +32,9 @@ struct MemberOperation {
         if tellsExpiries { result.number = 1 }
         body.forEachMember { member, element in
             tell(member, element, in: &result)
-            if tellsExpiries, element.value != nil { result.append(number: Int64(element.expiry)) }
+            if tellsExpiries, element.value(at: run.now) != nil {
+                result.append(number: Int64(element.expiry))
+            }
         }
         return result
     }
@@ -66,38 +68,50 @@ struct MemberOperation {
     }
 
     func draw(_ editor: inout CollectionEditor) -> CollectionResult? {
-        let (wanted, count) = (run.head.first, editor.body.count)
+        let (wanted, count) = (run.head.first, editor.body.count(at: run.now))
         guard count > 0 else { return CollectionResult() }
         guard wanted >= 0 || !run.has(.removes) else { return nil }
         guard wanted >= -Int64(CollectionKind.maximumElementCount) else {
             return CollectionResult(.tooManyElements)
         }
-        var random = SeededRandom(seed: UInt64(bitPattern: run.head.second))
-        let ranks =
-            wanted < 0
-            ? (0..<Int(-wanted)).map { _ in random.next(below: count) }
-            : Self.distinctRanks(min(Int(wanted), count), among: count, &random)
-        let elements = editor.body.header.elements
-        var all: [ElementRecord] = []
-        if ranks.count * elements.pages.count > 8 * count {
-            elements.visit(in: editor.body.memory) { record in
-                if !record.isRemoved { all.append(record) }
-                return true
-            }
-        }
         var (result, drawn) = (CollectionResult(), [UInt8]())
-        for rank in ranks where result.items.count <= 2 * run.limit {
-            let record =
-                all.isEmpty
-                ? elements.record(
-                    at: elements.position(ofRank: rank, in: editor.body.memory), in: editor.body.memory)
-                : all[rank]
-            guard let record else { continue }
+        for record in records(drawing: Int(wanted), among: count, in: editor.body)
+        where result.items.count <= 2 * run.limit {
             tell(record.member, editor.body.element(of: record), in: &result)
             if run.has(.removes) { drawn.append(counted: record.member) }
         }
         editor.remove(members: drawn)
         return result
+    }
+
+    /// Random records among the `count` that are present; they may repeat if `wanted` is negative.
+    private func records(drawing wanted: Int, among count: Int, in body: borrowing CollectionBody)
+        -> [ElementRecord]
+    {
+        var random = SeededRandom(seed: UInt64(bitPattern: run.head.second))
+        let (elements, drawnCount) = (body.header.elements, wanted < 0 ? -wanted : min(wanted, count))
+        func ranks(among count: Int) -> [Int] {
+            wanted < 0
+                ? (0..<drawnCount).map { _ in random.next(below: count) }
+                : Self.distinctRanks(drawnCount, among: count, &random)
+        }
+        func isPresent(_ record: ElementRecord) -> Bool { body.element(of: record).value(at: run.now) != nil }
+        // A few records are found by their ranks, which count expired fields too; a draw that meets one is repeated.
+        if drawnCount * elements.pages.count <= 8 * count, drawnCount * (body.count - count) <= count {
+            for _ in 0..<8 {
+                let records = ranks(among: body.count).compactMap {
+                    elements.record(at: elements.position(ofRank: $0, in: body.memory), in: body.memory)
+                }
+                if records.allSatisfy(isPresent) { return records }
+            }
+        }
+        var all: [ElementRecord] = []
+        all.reserveCapacity(count)
+        elements.visit(in: body.memory) { record in
+            if isPresent(record) { all.append(record) }
+            return true
+        }
+        return ranks(among: count).map { all[$0] }
     }
 
     private static func distinctRanks(_ wanted: Int, among count: Int, _ random: inout SeededRandom) -> [Int]
@@ -116,7 +130,7 @@ struct MemberOperation {
     private func tell(
         _ member: ByteView, _ element: CollectionBody.Element, in result: inout CollectionResult
     ) {
-        guard let value = element.value else { return }
+        guard let value = element.value(at: run.now) else { return }
         if !run.has(.withoutMembers) { result.append(view: member) }
         if run.has(.withValues) { result.append(view: value) }
     }
@@ -133,7 +147,8 @@ struct MemberOperation {
         var result = CollectionResult()
         cursor = run.cursor
         while let member = cursor.readCounted(), let value = kind == .set ? .empty : cursor.readCounted() {
-            editor.put(member, value) { old in
+            editor.put(member, value) { element in
+                let old = element?.value(at: run.now)
                 guard isWanted(value, over: old) else { return false }
                 if old.map({ run.has(.countsChanged) && !$0.equals(value) }) ?? true { result.number += 1 }
                 return true
@@ -152,13 +167,13 @@ struct MemberOperation {
         guard case (let member?, let difference?) = run.firstItems, run.head.kind != .set,
             run.head.kind.admits(difference)
         else { return nil }
-        let element = editor.body[member]
+        let element = run.element(member, in: editor.body)
         let (old, expiry) = (element?.value, element?.expiry ?? 0)
         if run.has(old == nil ? .ifPresent : .ifAbsent) { return CollectionResult() }
         var result = CollectionResult()
         guard let sum = sum(old, difference, &result) else { return result }
         ByteView.lend(sum.span) { sum in
-            if editor.put(member, sum, expiry: expiry, if: { isWanted(sum, over: $0) }) {
+            if editor.put(member, sum, expiry: expiry, if: { isWanted(sum, over: $0?.value(at: run.now)) }) {
                 result.append(view: sum)
             }
         }
@@ -201,8 +216,9 @@ struct MemberOperation {
         while let member = cursor.readCounted() {
             let hasRoom = editor.body.header.elements.byteCount + member.count < run.limit / 2
             editor.put(member, nil) { old in
-                if old != nil { result.number += 1 }
-                return old != nil || run.mayDiverge && hasRoom
+                if old?.value(at: run.now) != nil { result.number += 1 }
+                // An expired field is removed too, because it may have expired only by this node's clock.
+                return old?.value != nil || run.mayDiverge && hasRoom
             }
         }
         return result

@@ -1,3 +1,6 @@
+private import GridDeterminism
+private import GridVersioning
+
 /// One execution of a ``CollectionOperation``, which checks the limits and dispatches on the operation's code.
 struct OperationRun {
     let head: OperationHead
@@ -5,21 +8,24 @@ struct OperationRun {
     let limit: Int
     /// Whether another copy may have members that this one lacks.
     let mayDiverge: Bool
+    /// Fields that have expired by this time, in milliseconds since 1970, count as absent.
+    let now: UInt64
     private let items: ByteView
 
     /// What a record takes beside its member and value, at most.
     private static var recordOverhead: Int { 16 }
 
-    init?(_ operand: ByteView, limit: Int, mayDiverge: Bool) {
+    init?(_ operand: ByteView, limit: Int, mayDiverge: Bool, at now: UInt64) {
         guard let head = OperationHead(reading: operand) else { return nil }
-        self.init(head, of: operand, limit: limit, mayDiverge: mayDiverge)
+        self.init(head, of: operand, limit: limit, mayDiverge: mayDiverge, at: now)
     }
 
     @inline(__always)
-    init(_ head: OperationHead, of operand: ByteView, limit: Int, mayDiverge: Bool) {
+    init(_ head: OperationHead, of operand: ByteView, limit: Int, mayDiverge: Bool, at now: UInt64) {
         self.head = head
         self.limit = limit
         self.mayDiverge = mayDiverge
+        self.now = now
         items = operand.dropping(head.byteCount)
     }
 
@@ -33,24 +39,60 @@ struct OperationRun {
         return (cursor.readCounted(), cursor.readCounted())
     }
 
+    /// The record of a member that is present.
+    @inline(__always)
+    func element(_ member: ByteView, in body: borrowing CollectionBody) -> CollectionBody.Element? {
+        guard let element = body[member], element.value(at: now) != nil else { return nil }
+        return element
+    }
+
     /// - Precondition: the collection is of the operation's kind.
     func carryOut(with editor: inout CollectionEditor) -> CollectionResult {
-        let hadElements = editor.body.count > 0
-        var result: CollectionResult
-        if let status = refusal(by: editor.body) {
-            result = CollectionResult(status, number: status == .tooManyBytes ? Int64(limit) : 0)
-        } else if let made = dispatch(&editor) {
-            result = made
-        } else {
-            result = CollectionResult(.unknownOperation)
-        }
+        let hadElements = hasElements(&editor)
+        var (result, roomCount) = (CollectionResult(), 64)
+        repeat {
+            if let status = refusal(by: editor.body) {
+                result = CollectionResult(status, number: status == .tooManyBytes ? Int64(limit) : 0)
+            } else {
+                result = dispatch(&editor) ?? CollectionResult(.unknownOperation)
+            }
+        } while _slowPath(result.status != .done) && makeRoom(after: result.status, &roomCount, &editor)
         if result.items.count > limit + CollectionForm.flatHeaderByteCount, !editor.hasChanged {
             result = CollectionResult(.tooManyBytes, number: Int64(limit))
         }
         if head.code != .trial {
-            (result.hadElements, result.hasElements) = (hadElements, editor.body.count > 0)
+            (result.hadElements, result.hasElements) = (hadElements, hasElements(&editor))
         }
         return result
+    }
+
+    /// Whether an element has not expired; the editor is `inout` because borrowing it for a call that is not inlined copies it.
+    @inline(__always)
+    func hasElements(_ editor: inout CollectionEditor) -> Bool {
+        editor.body.count > 0 && (_fastPath(!editor.body.header.hasExpiries) || hasUnexpiredField(&editor))
+    }
+
+    @inline(never)
+    private func hasUnexpiredField(_ editor: inout CollectionEditor) -> Bool {
+        editor.body.latestExpiry ?? .max > now
+    }
+
+    /// Removes up to `count` expired fields if a limit has refused a write, and doubles `count`; returns whether there were any.
+    ///
+    /// The removals are a part of the write, so the other owners get the same room whatever their clocks say.
+    @inline(never)
+    private func makeRoom(
+        after status: CollectionResult.Status, _ count: inout Int, _ editor: inout CollectionEditor
+    ) -> Bool {
+        guard status == .tooManyBytes || status == .tooManyElements, !head.isRead,
+            editor.body.header.hasExpiries
+        else { return false }
+        // A stamp ignores a sudden jump of the wall clock; the changes of a draft have none yet.
+        let stamped = HybridTimestamp(packed: editor.stamp).wall.milliseconds
+        let expired = editor.body.expiredFields(at: stamped == 0 ? now : min(now, stamped), limit: count)
+        editor.remove(members: expired.members)
+        count *= 2
+        return expired.count > 0
     }
 
     /// The limit that an operation that adds elements would exceed, if any; it is checked before anything changes.
@@ -91,7 +133,7 @@ struct OperationRun {
         switch head.code {
         case .count:
             return CollectionResult(
-                number: Int64(has(.withValues) ? editor.body.byteCount : editor.body.count))
+                number: Int64(has(.withValues) ? editor.body.byteCount : editor.body.count(at: now)))
         case .get: return members?.get(in: editor.body)
         case .list: return members?.list(editor.body)
         case .draw: return members?.draw(&editor)
@@ -123,7 +165,9 @@ struct OperationRun {
 
     private func trial(_ editor: inout CollectionEditor) -> CollectionResult? {
         guard case (let effects?, let operand?) = firstItems,
-            let run = OperationRun(operand, limit: limit, mayDiverge: mayDiverge),
+            let run = OperationRun(
+                operand, limit: limit, mayDiverge: mayDiverge,
+                at: head.first > 0 ? min(UInt64(head.first), WallTime.maximum.milliseconds) : now),
             run.head.kind == head.kind, run.head.code != .trial, run.head.code != .replace
         else { return nil }
         editor.beginTrial()

@@ -1,5 +1,6 @@
 private import GridDeterminism
 private import GridReplication
+private import GridStore
 private import GridVersioning
 
 // MULTI and what belongs to it; see ``Transaction``.
@@ -65,7 +66,9 @@ extension CommandTable {
             client.transaction.watch(
                 zip(keys, answers).map { key, answer in
                     guard let absence = answer.entry, absence.isRemoved else {
-                        return SlotTransaction.Requirement(key: key, version: answer.entry?.version)
+                        return SlotTransaction.Requirement(
+                            key: key, version: answer.entry?.version,
+                            deadline: answer.entry?.kind == .hash ? answer.entry?.expiry : nil)
                     }
                     return SlotTransaction.Requirement(
                         key: key, version: nil, absentSince: absence.version.timestamp)
