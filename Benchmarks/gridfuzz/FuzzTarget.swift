@@ -23,6 +23,8 @@ enum FuzzTarget: String, CaseIterable {
     case operation
     /// The flat form of a collection, or a patch, on its way into a store that holds the key.
     case collection
+    /// Steps that take collections and strings across the sizes at which the store lays them out differently.
+    case layouts
     /// The manifest of a snapshot, and a block of its entries.
     case snapshot
     /// What clients of Redis ask, scripts among it.
@@ -71,6 +73,11 @@ enum FuzzTarget: String, CaseIterable {
         case .collection:
             let shelf = CollectionShelf()
             return { shelf.merge($0) }
+        case .layouts:
+            return { input in
+                var run = LayoutRun([UInt8](copying: input))
+                run.run()
+            }
         case .commands:
             let host = ClientHost(.redis, keepsEntries: true)
             return { serveCollectionCommands($0, at: host) }
