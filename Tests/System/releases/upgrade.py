@@ -2,7 +2,8 @@
 
 Values, expiries and deletions must stay, flushes included; no link may be closed as damaged; and once all
 nodes are upgraded, changes through different nodes must be ordered. The cluster is then rolled back in the
-same way, except to 0.1.0, whose writes time out while a newer member leaves.
+same way, except to 0.1.0, whose writes time out while a newer member leaves. From 0.4.0 on, hashes with
+TTLs of fields must stay too, also through a snapshot of that release.
 """
 
 import argparse
@@ -12,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-from Tests.System.releases import baseline
+from Tests.System.releases import baseline, fields
 from Tests.System.releases.ledger import NO_EXPIRY, Ledger, Record, count_differences
 from Tests.System.rig import program
 from Tests.System.rig.cluster import Cluster
@@ -34,6 +35,10 @@ class Upgrade:
         self.ledger = Ledger(cluster, seed)
         self._cluster = cluster
         self._databases = {0: self.ledger.records}
+        self._fields: fields.ExpiringFields | None = None
+
+    def load_fields(self) -> None:
+        self._fields = fields.ExpiringFields(self._cluster.nodes[0])
 
     def load(self, change_count: int) -> None:
         self.ledger.change(change_count)
@@ -55,6 +60,8 @@ class Upgrade:
             finally:
                 stop.set()
             load.result()
+        if self._fields:
+            self._fields.renew_brief_fields(successor)
         return successor
 
     def flush(self, database: int, node: Node) -> None:
@@ -88,6 +95,8 @@ class Upgrade:
         print(f"{step}: {self.ledger.acknowledged_count} changes, {key_count} keys compared at each node")
         if differences:
             self.findings.append(f"{step}: keys differ: {', '.join(differences)}")
+        if self._fields and (count := sum(map(self._fields.count_refused_transactions, self._cluster.nodes))):
+            self.findings.append(f"{step}: {count} transactions on watched hashes were refused")
 
     def _differences(self) -> list[str]:
         return [
@@ -95,6 +104,10 @@ class Upgrade:
             for node in self._cluster.nodes
             for database, records in self._databases.items()
             if (count := count_differences(node, database, records))
+        ] + [
+            f"{count} hashes at {node.name}"
+            for node in self._cluster.nodes
+            if self._fields and (count := self._fields.count_differences(node))
         ]
 
 
@@ -104,6 +117,9 @@ def upgrade_from(old_binaries: Path, options: argparse.Namespace) -> list[str]:
         first, second, third = cluster.nodes
         upgrade = Upgrade(cluster, options.seed)
         upgrade.load(options.operations)
+        if fields.are_known_to(old_binaries):
+            upgrade.load_fields()
+            upgrade.findings += fields.restore_snapshot(old_binaries, options.binaries)
         upgrade.verify("before")
 
         upgrade.flush(1, upgrade.replace(first, options.binaries))
