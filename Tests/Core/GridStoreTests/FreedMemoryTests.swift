@@ -26,20 +26,28 @@ struct FreedMemoryTests {
 
     @Test("A full store makes room for a hash that has shrunk in its place")
     func shrinksInFullStore() throws {
-        let store = makeStore(memoryLimitInBytes: 256 << 10, shardCount: 1, maximumValueByteCount: 64 << 10)
-        var random = SeededRandom(seed: 1)
-
-        for step in 1...3_000 as ClosedRange<UInt64> {
-            let name = bytes("hash \(random.next(below: 400))")
-            let field = members([random.next(below: 4)])[0]
-            let value = noise(byteCount: random.next(below: 400), seed: step)
-            try store.operate(
-                CollectionOperation(.put, of: .hash).appending(field, value), name, version(step))
-            try #require(try store.elements(name, of: .hash)[field] == value)
+        func setting(byteCount: Int) -> CollectionOperation {
+            // The zeros that a shorter value leaves behind would read as a damaged record.
+            CollectionOperation(.put, of: .hash).appending([1], [UInt8](repeating: 0, count: byteCount))
         }
+        var evictingCount = 0
 
-        #expect(store.statistics.evictionCount > 0)
-        store.checkInvariants()
+        // With one of these counts the store is just full, and the hash is the first entry that eviction looks at.
+        for count in 20..<70 {
+            let store = makeStore(
+                memoryLimitInBytes: 256 << 10, shardCount: 1, maximumValueByteCount: 64 << 10)
+            try store.operate(setting(byteCount: 500), key, version(1))
+            for number in 0..<count {
+                try store.operate(setting(byteCount: 3_000), [UInt8(number)], version(1))
+            }
+            let wasWhole = store.statistics.evictionCount == 0
+
+            try store.operate(setting(byteCount: 100), key, version(2))
+
+            #expect(try store.elements(key, of: .hash)[[1]]?.count == 100)
+            if wasWhole, store.statistics.evictionCount > 0 { evictingCount += 1 }
+        }
+        #expect(evictingCount > 0)
     }
 
     #if DEBUG

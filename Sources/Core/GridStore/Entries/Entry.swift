@@ -73,13 +73,15 @@ import Synchronization
     }
 
     var timestamp: UInt64 { @inline(__always) get { unsafe base.load(as: UInt64.self) } }
-    var origin: UInt32 { @inline(__always) get { unsafe base.load(fromByteOffset: 16, as: UInt32.self) } }
+    var origin: UInt32 {
+        @inline(__always) get { unsafe base.loadUnaligned(fromByteOffset: 16, as: UInt32.self) }
+    }
     var storedByteCount: Int {
-        @inline(__always) get { Int(unsafe base.load(fromByteOffset: 20, as: UInt32.self)) }
+        @inline(__always) get { Int(unsafe base.loadUnaligned(fromByteOffset: 20, as: UInt32.self)) }
     }
     var slotIndex: UInt16 { @inline(__always) get { unsafe base.load(fromByteOffset: 26, as: UInt16.self) } }
     var keyByteCount: Int {
-        @inline(__always) get { Int(unsafe base.load(fromByteOffset: 8, as: UInt16.self)) }
+        @inline(__always) get { Int(unsafe base.loadUnaligned(fromByteOffset: 8, as: UInt16.self)) }
     }
     var isTombstone: Bool { @inline(__always) get { flags & Self.tombstoneFlag != 0 } }
     var isCompressed: Bool { @inline(__always) get { flags & Self.compressedFlag != 0 } }
@@ -174,6 +176,8 @@ import Synchronization
     }
 
     /// Poisons a place of `byteCount` bytes that no reader can see, apart from the words with ``nextFree`` and the marks.
+    ///
+    /// The poisoned fields are read with `loadUnaligned`, which the address sanitizer also sees in a debug build.
     func poison(placeByteCount byteCount: Int) {
         unsafe Poison(8..<24, from: base).apply()
         unsafe Poison(32..<byteCount, from: base).apply()
@@ -374,7 +378,7 @@ import Synchronization
     }
 
     private var expiryAndKeyLength: UInt64 {
-        @inline(__always) get { unsafe base.load(fromByteOffset: 8, as: UInt64.self) }
+        @inline(__always) get { unsafe base.loadUnaligned(fromByteOffset: 8, as: UInt64.self) }
     }
 
     /// The wall-clock milliseconds of the expiry; all 48 bits are set when there is none.

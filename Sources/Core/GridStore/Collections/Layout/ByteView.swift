@@ -27,7 +27,8 @@ private import GridCollections
     @inline(__always)
     subscript(index: Int) -> UInt8 {
         precondition(UInt(bitPattern: index) < UInt(bitPattern: count), "a byte outside of a view")
-        return unsafe start.unsafelyUnwrapped.load(fromByteOffset: index, as: UInt8.self)
+        // Without the optimiser, `load` runs in the standard library, where the address sanitizer does not see it.
+        return unsafe start.unsafelyUnwrapped.loadUnaligned(fromByteOffset: index, as: UInt8.self)
     }
 
     @inline(__always)
