@@ -25,8 +25,8 @@ struct CollectionEdit {
         let score = Score(Double(digit % 4)).bytes
         value =
             switch kind {
-            // Short values are integers, which eviction looks for.
-            case .hash: [UInt8](repeating: 0x30 + digit % 10, count: byteCount)
+            // Eviction looks for integers, and zeros that are left behind read as a damaged record.
+            case .hash: [UInt8](repeating: digit < 128 ? 0 : 0x30 + digit % 10, count: byteCount)
             case .sortedSet: score.indices.map { score[$0] }
             case .set, .list: []
             }

@@ -81,7 +81,7 @@ struct LayoutRun {
             let entryCount = choices.one(of: [1, 512])
             for _ in 0..<choices.one(of: [1, 3, 100]) { _ = store.sweep(budget: entryCount, at: now) }
         case .forgetRemovals: CollectionEntries(of: store).forgetRemovals(upTo: stamp, in: .all)
-        case .fill: fill(store)
+        case .fill: fill(owner)
         case .changeLimit:
             _ = store.setMemoryLimit(
                 store.configuration.memoryLimitInBytes / 4 * choices.one(of: [3, 4, 8]), at: now)
@@ -195,18 +195,19 @@ struct LayoutRun {
         if isStored { owner.expect(entry, under: key) }
     }
 
-    /// Writes other keys, so that the store has to evict and to move entries.
-    private mutating func fill(_ store: ShardedStore) {
-        let (value, count) = (
-            noise(byteCount: choices.byteCount(near: thresholds)), choices.one(of: [1, 16, 300])
-        )
+    /// Writes other keys, so that the store has to evict and to move entries; it spares hashes unless there are many.
+    private mutating func fill(_ owner: ModelOwner) {
+        let value = noise(byteCount: choices.byteCount(near: thresholds))
+        let (count, areHashes) = (choices.one(of: [1, 16, 300]), choices.one(of: [false, true]))
+        let addition = CollectionOperation(.put, of: .hash).appending([0], value)
         for _ in 0..<count where budget > 0 {
-            let key = Array("filler \(fillerCount)".utf8)
+            let (key, version) = (Array("filler \(fillerCount)".utf8), nextVersion(of: owner))
             (fillerCount, budget) = (fillerCount + 1, budget - value.count - 64)
-            // A full store may refuse it.
-            _ = try? store.store(
-                value.span, forKey: key.span, in: KeySlot(of: key.span), version: nextVersion(of: owners[0]),
-                at: now)
+            if areHashes {
+                _ = owner.operate(addition, key, as: version, at: now)
+            } else {
+                _ = owner.update(key, to: value, at: now) { _, _ in .store(version: version, expiry: nil) }
+            }
         }
     }
 
