@@ -66,6 +66,24 @@ struct HandoffTests {
         return handoff
     }
 
+    @Test(
+        "A founder and a joiner hand off nothing, unless they were given entries before", arguments: [1, 3],
+        [false, true])
+    func firstPlacement(count: Int, hasEntry: Bool) {
+        var handoff = Handoff(replica: replica, configuration: NodeConfiguration(identity: identity(0)))
+        var effects = NodeEffects()
+        let (key, first) = (bytes("key"), makeOwnership(local: 0, count: count, replicaCount: 3))
+        if hasEntry {
+            let metadata = EntryMetadata(version: replica.nextVersion(at: start.wall))
+            _ = replica.merge(key: key.span, metadata: metadata, stored: key.span, at: start.wall)
+        }
+
+        handoff.publish(first, hasLeft: false, at: start, into: &effects)
+
+        let slotCounts = first.outboxes.compactMap { $0?.statistics.waitingSlotCount }
+        #expect(slotCounts == Array(repeating: hasEntry ? 1 : 0, count: count - 1))
+    }
+
     @Test("A returned member's outdated value is vetoed from the moment when data planes can ask that member")
     func vetoPrecedesPublication() {
         var handoff = Handoff(replica: replica, configuration: NodeConfiguration(identity: identity(0)))

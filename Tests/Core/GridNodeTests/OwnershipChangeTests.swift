@@ -100,13 +100,12 @@ struct OwnershipChangeTests {
         #expect((replica.clock.latest >= stamp) == (lead == 100))
     }
 
-    @Test("The founder gains all slots, which nobody else holds, and sends nothing")
+    @Test("The founder gains all slots, which nobody else holds")
     func founding() {
         let change = OwnershipChange(from: .none, to: ownership(of: [node(0)], local: node(0)))
 
         #expect(change.gained.count == 16_384)
         #expect(change.gained.allSatisfy { !change.isHeldElsewhere($0) })
-        #expect(change.enqueueHandoffs(of: SlotSet()).isEmpty)
     }
 
     @Test(
@@ -120,7 +119,6 @@ struct OwnershipChangeTests {
         let joined = OwnershipChange(from: .none, to: joiner)
         #expect(joined.gained.count == ownedSlots(joiner, by: [2]))
         #expect(joined.gained.allSatisfy { joined.isHeldElsewhere($0) })
-        #expect(joined.enqueueHandoffs(of: SlotSet()).isEmpty)
 
         let change = OwnershipChange(from: old, to: new)
         #expect(change.gained.isEmpty)

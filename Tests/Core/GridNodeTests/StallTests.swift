@@ -20,10 +20,14 @@ struct StallTests {
         cluster.plant("500", key, at: 1, age: .seconds(30))
     }
 
-    private func stall(for length: Duration, writeTimeout: Duration = .seconds(1)) {
+    private func stall(
+        for length: Duration, writeTimeout: Duration = .seconds(1), member: Int = 0,
+        in other: PlaneCluster? = nil
+    ) {
+        let cluster = other ?? cluster
         var configuration = DataPlaneConfiguration()
         configuration.writeTimeout = writeTimeout
-        let (stalls, wall) = (cluster.replicas[0].stalls, cluster.wire.moment(of: 0).wall)
+        let (stalls, wall) = (cluster.replicas[member].stalls, cluster.wire.moment(of: member).wall)
         stalls.begin(for: configuration, at: wall - length)
         stalls.noteRunning(at: wall)
     }
@@ -91,9 +95,7 @@ struct StallTests {
         // The others have deleted the key, and evicted the tombstone.
         cluster.plant("100", key, at: 2, age: .seconds(60))
         for number in 0..<2 { cluster.place(number, on: 2) }
-        let (stalls, wall) = (cluster.replicas[2].stalls, cluster.wire.moment(of: 2).wall)
-        stalls.begin(for: DataPlaneConfiguration(), at: wall - .seconds(10))
-        stalls.noteRunning(at: wall)
+        stall(for: .seconds(10), member: 2, in: cluster)
 
         cluster.wait(for: incrementing(key), at: 2)
 
