@@ -8,6 +8,8 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 // RECEIVE and SEND return how many bytes were moved, or the negated error number.
@@ -129,6 +131,30 @@ void cgrid_socket_prepare(int descriptor) {
 }
 
 int cgrid_socket_shut_down_sending(int descriptor) { return shutdown(descriptor, SHUT_WR) ? -errno : 0; }
+
+int cgrid_socket_has_peer_closed(int descriptor) {
+    struct pollfd watched = {.fd = descriptor};
+#ifdef POLLRDHUP
+    watched.events = POLLRDHUP;
+#endif
+    return poll(&watched, 1, 0) > 0;
+}
+
+int cgrid_socket_waiting_byte_count(int descriptor) {
+    int count = 0;
+    return ioctl(descriptor, FIONREAD, &count) ? 0 : count;
+}
+
+int64_t cgrid_socket_silent_milliseconds(int descriptor) {
+#ifdef __linux__
+    struct tcp_info info;
+    socklen_t byte_count = sizeof info;
+    if (getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &byte_count) == 0) return info.tcpi_last_data_recv;
+#else
+    (void)descriptor;
+#endif
+    return -1;
+}
 
 int cgrid_descriptor_duplicate(int descriptor) {
     int duplicate = fcntl(descriptor, F_DUPFD_CLOEXEC, 0);

@@ -42,6 +42,8 @@ package struct CommandSession: ~Copyable {
     var hasTriedPlainRequest = false
     /// How often the command in progress has found nothing and was blocked.
     private var blockCount = 0
+    /// Whether blocking commands end without an attempt, because an earlier one has lost its client.
+    private var isDeserted = false
     var call = CallTimer()
     /// The statistics that all clients of this event loop share.
     let tally: CommandTally
@@ -268,6 +270,10 @@ package struct CommandSession: ~Copyable {
                 return nil
             }
             call.beganAt = tally.clock()
+            if isDeserted, table.specification(of: parser.request)?.flags.contains(.blocks) == true {
+                client.reply.writeNullArray()
+                return nil
+            }
             if let outcome = table.redirection(of: parser.request, isLast: parser.isDrained, &client) {
                 return carryOut(outcome)
             }
@@ -390,7 +396,7 @@ package struct CommandSession: ~Copyable {
         return pipeline.receive(answer, for: ticket)
     }
 
-    /// Tries a blocked command again, or ends it: when its time is over, or with an `interruption` by another client.
+    /// Tries a blocked command again, or ends it: when its time is over, or with an `interruption`.
     ///
     /// - Precondition: ``next(at:)`` returned ``SessionStep/block(_:until:)``.
     package mutating func resume(at now: WallTime, after interruption: Interruption? = nil) {
@@ -401,6 +407,7 @@ package struct CommandSession: ~Copyable {
         guard interruption != nil || blocking.end.map({ $0 <= now }) == true else {
             return followUp = blocking.attempt(&client)
         }
+        if interruption == .departure { isDeserted = true }
         guard interruption == .error else { return client.reply.writeNullArray() }
         client.write(CommandError("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
     }

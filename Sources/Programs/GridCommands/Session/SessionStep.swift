@@ -44,10 +44,12 @@ package enum SessionStep: Hashable, Sendable {
     }
 }
 
-/// How another client ends a command that is blocked.
+/// Why a blocked command ends before its time.
 package enum Interruption: Hashable, Sendable {
     case timeout
     case error
+    /// The client has closed its connection.
+    case departure
 }
 
 /// What only the server as a whole can do for a client.

@@ -32,6 +32,8 @@ final class ConnectionRoster: @unchecked Sendable {
     private var connections: [Int64: RESPConnection] = [:]
     private var timer: LoopTimer?
     private var audit: ReplicationAudit?
+    /// Set by the first job that the roster submits to its loop, which precedes every connection.
+    private(set) weak var stalls: StallAlarm?
     /// Fires when paused connections should recheck whether they still have to wait.
     private var pauseTimer: LoopTimer?
     private var resumesAt = Instant.distantFuture
@@ -43,6 +45,12 @@ final class ConnectionRoster: @unchecked Sendable {
         yielded = YieldedConnections(on: loop)
         self.loop = loop
         self.traffic = traffic
+        loop.submit { [self] in
+            let alarm = StallAlarm(on: loop) { [self] stall in
+                for connection in connections.values { connection.doubtInput(after: stall) }
+            }
+            stalls = alarm
+        }
     }
 
     /// Where the commands of clients that speak `dialect` are counted.

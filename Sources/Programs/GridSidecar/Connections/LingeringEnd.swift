@@ -30,6 +30,7 @@ final class LingeringEnd {
         let end = LingeringEnd(stream, onEnded: onEnded)
         stream.onRead = { bytes in end.discard(bytes) }
         stream.onDrained = { end.shutDown() }
+        stream.onInputEnded = { stream.closeAfterFlush() }
         stream.onClosed = { _ in end.finish() }
         end.timer.onFire = { end.timedOut() }
         stream.resumeReading()
@@ -37,7 +38,11 @@ final class LingeringEnd {
         stream.lowWaterMark = 0
         stream.write(reply)
         end.startTimeout()
-        if stream.queuedByteCount == 0 { end.shutDown() }
+        if stream.hasInputEnded {
+            stream.closeAfterFlush()
+        } else if stream.queuedByteCount == 0 {
+            end.shutDown()
+        }
     }
 
     private init(_ stream: TCPStream, onEnded: @escaping () -> Void) {

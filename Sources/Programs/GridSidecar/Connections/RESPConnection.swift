@@ -18,11 +18,21 @@ import GridTLS
 /// - one request or reply: the session's own limits;
 /// - the buffers of all clients together: see ``ReadTurns``.
 ///
+/// The end of the input ends the connection only after every complete request has been executed and its reply has been sent or refused.
+/// Commands no longer block then. Input that a ``GridRuntime/Stall`` has made old is dropped instead if its client has gone.
+///
 /// Confined to the thread of its loop. It lives as long as its stream is open.
 final class RESPConnection: RequestSource, @unchecked Sendable {
     // `@unchecked Sendable`: a reference may travel through the closures of administrative requests, but every use
     // happens on the loop's thread, as the stream checks.
     // The properties on the hot path skip exclusivity checks. That is safe because nothing that the session calls re-enters this object.
+
+    private enum Ending {
+        /// The client has killed its own connection.
+        case afterReply
+        /// The client will send nothing more.
+        case afterRequests
+    }
 
     private let stream: TCPStream
     private let backlog: ClientBacklog
@@ -39,7 +49,13 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     @safe @exclusivity(unchecked) private var isAdvancing = false
     /// Whether `advance()` is scheduled for the end of this loop iteration.
     @safe @exclusivity(unchecked) private var isDue = false
-    @safe @exclusivity(unchecked) private var isAwaitingDrain = false
+    @safe @exclusivity(unchecked) private var isAwaitingDrain = false {
+        didSet { if isAwaitingDrain { checkAgain() } }
+    }
+    /// Until when requests run without ``mayProceed(at:)``, so that the fast path needs one comparison for all its reasons to wait.
+    @safe @exclusivity(unchecked) private var clearedUntil = WallTime(milliseconds: 0)
+    /// Set while it is open whether old input is executed.
+    @safe @exclusivity(unchecked) private var quarantine: InputQuarantine?
     /// Whether the buffer budget was exhausted when it was last checked.
     @safe @exclusivity(unchecked) private var isFrugal = false
     /// The size of the in-flight requests of a command that runs alone, outside the pipeline.
@@ -56,8 +72,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     @safe @exclusivity(unchecked) private var unannounced: [Topic] = []
     @safe @exclusivity(unchecked) private var isAnnouncing = false
     private var isMonitoring = false
-    /// Whether the client has killed its own connection, which closes after the reply.
-    private var endsAfterReply = false
+    @safe @exclusivity(unchecked) private var ending: Ending?
     private var progress = ClientProgress()
     @safe @exclusivity(unchecked) private var receivedByteCount = 0
     @safe @exclusivity(unchecked) private var countedCommandCount: UInt64 = 0
@@ -76,11 +91,13 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let connection = RESPConnection(
             client, stream, on: plane, configuration, administration: administration, roster: roster,
             counters: counters, onEvent: onEvent)
+        if roster.stalls?.findsOldInput(inAccepted: stream) == true { connection.beginQuarantine() }
         roster.insert(connection)
         connection.feeds.open()
         // From here on the stream keeps the connection alive, and lets go of it when it ends.
         stream.onRead = { bytes in connection.receive(bytes) }
         stream.onDrained = { connection.outputDrained() }
+        stream.onInputEnded = { connection.inputEnded() }
         stream.onClosed = { _ in connection.closed() }
         connection.backlog.onDue = { connection.judgeBacklog() }
         connection.claim.onTurn = { connection.adjustReading() }
@@ -117,16 +134,42 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private func receive(_ bytes: Span<UInt8>) {
         roster.traffic.count(received: bytes.count)
         receivedByteCount += bytes.count
-        guard !isAwaitingDrain else {
-            session.receive(bytes)
-            return advance()
-        }
+        let now = replica.wall
+        guard now < clearedUntil else { return buffer(bytes) }
         followBudget()
-        guard session.receive(bytes, at: replica.wall, using: replica), !administration.lines.isStirring
+        guard session.receive(bytes, at: now, using: replica), !administration.lines.isStirring
         else { return advance() }
         deliverOutput(atOnce: true)
         if !session.wokenOutboxes.isEmpty { wakeOutboxes() }
         countCommands()
+    }
+
+    @inline(never)
+    private func buffer(_ bytes: Span<UInt8>) {
+        quarantine?.noteInput(byteCount: bytes.count)
+        session.receive(bytes)
+        advance()
+    }
+
+    private func inputEnded() {
+        ending = ending ?? .afterRequests
+        if !unblock(by: .departure) { advance() }
+    }
+
+    /// Holds back the requests that have waited through a stall, until it is known whether their client is still there.
+    func doubtInput(after stall: Stall) {
+        let hasRequests =
+            session.bufferedByteCount > 0 || session.hasRequestsUnderWay || stream.hasWaitingInput
+        if hasRequests, stall.hasAged(inputAfter: stream.silence) { beginQuarantine() }
+    }
+
+    private func beginQuarantine() {
+        checkAgain()
+        quarantine?.cancel()
+        quarantine = InputQuarantine(of: stream) { [self] verdict in
+            quarantine = nil
+            if verdict == .drop { cutOff() } else { advance() }
+        }
     }
 
     @inline(__always)
@@ -181,6 +224,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private func stopServing() {
         isClosed = true
         backlog.stop()
+        quarantine.take()?.cancel()
         roster.turns.remove(claim)
         roster.remove(self)
         feeds.close(after: session.stopListening())
@@ -212,10 +256,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let isOver = progress.hasStalled(
             received: receivedByteCount, unread: stream.queuedByteCount,
             isBehind: session.isWithinRequest && !backlog.hasUnreadReplies && !session.isThrottled
-                && !isReadingPaused
+                && !isReadingPaused && ending == nil && quarantine == nil
                 || session.isAnonymous,
             isIdle: timeout > .zero && !isMonitoring && session.idleTime(at: replica.wall) > timeout)
         guard !isOver else { return cutOff() }
+        // The wall clock may have been set back.
+        checkAgain()
         session.releaseMemory(above: roster.keptByteCount)
         // Nothing else resumes reading from a blocked client once the buffer budget has room again.
         if isReadingPaused { adjustReading() }
@@ -233,7 +279,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
 
     /// Closes the connection for `CLIENT KILL`; if the client is killing itself, only after the reply.
     func endByRequest(of clientID: Int64) {
-        if clientID == id { endsAfterReply = true } else { cutOff() }
+        if clientID == id { ending = .afterReply } else { cutOff() }
     }
 
     /// Closes the connection because this node is leaving, unless the client is within a request or waits for a reply.
@@ -259,11 +305,11 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private func advance() {
         // A request that is answered at once resumes the session within the loop below, which then goes on.
         guard !isAdvancing else { return }
-        guard !isAnnouncing else { return adjustReading() }
+        let now = replica.wall
+        guard now < clearedUntil || mayProceed(at: now) else { return adjustReading() }
         isAdvancing = true
         defer { if !session.wokenOutboxes.isEmpty { wakeOutboxes() } }
         followBudget()
-        let now = replica.wall
         var needsNothing = false
         while !needsNothing, !isAwaitingDrain, !session.isAwaitingAnswer {
             if tracking != nil, !session.isWithinCommand { pushInvalidations() }
@@ -294,7 +340,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         guard !isClosed else { return }
         if tracking != nil, !session.isWithinCommand { pushInvalidations() }
         isAdvancing = false
-        guard !endsAfterReply else { return end() }
+        if _slowPath(ending != nil), endsNow() { return }
         if session.slice.isOver, !exchange(&hasYielded, with: true) { roster.yielded.append(self) }
         if !unannounced.isEmpty {
             announceSubscriptions()
@@ -305,8 +351,35 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         countCommands()
     }
 
+    @inline(never)
+    private func mayProceed(at now: WallTime) -> Bool {
+        roster.stalls?.check()
+        guard !isAnnouncing, quarantine == nil else { return false }
+        if !isAwaitingDrain { clearedUntil = now + StallAlarm.checkInterval }
+        return true
+    }
+
+    private func checkAgain() { clearedUntil = WallTime(milliseconds: 0) }
+
+    /// Begins to close the connection if its ``ending`` is due; returns whether it has.
+    @inline(never)
+    private func endsNow() -> Bool {
+        guard ending == .afterRequests else {
+            end()
+            return true
+        }
+        guard !isAwaitingDrain, !session.isAwaitingAnswer, !session.hasRequestsUnderWay, !session.isPostponed,
+            !session.slice.isOver, unannounced.isEmpty
+        else { return false }
+        deliverOutput()
+        countCommands()
+        stream.closeAfterFlush()
+        return true
+    }
+
     private func announceSubscriptions() {
         isAnnouncing = true
+        checkAgain()
         administration.exchange.announce(exchange(&unannounced, with: [])) { [self, loop = plane.loop] in
             loop.submit {
                 self.isAnnouncing = false
@@ -399,11 +472,13 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     }
 
     private func block(for awaited: Awaited, until end: WallTime?) {
+        guard !stream.hasPeerClosed else { return session.resume(at: replica.wall, after: .departure) }
         if session.hasJustBlocked { blockedClient.take()?.end() }
         let blockedClient =
             blockedClient
             ?? BlockedClient(of: id, for: awaited, in: administration, on: plane.loop) { [self] in
-                session.resume(at: replica.wall)
+                // The kernel is asked, because the end of the input may be unread, and a client that has gone must not take an element.
+                session.resume(at: replica.wall, after: stream.hasPeerClosed ? .departure : nil)
                 advance()
                 // A client that has replies to read first must not hold up the clients that wait for it.
                 if isAwaitingDrain { administration.lines.rest(id) }
@@ -430,10 +505,17 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     }
 
     private func perform(_ clusterQuery: ClusterQuery) {
-        administration.directory.perform(clusterQuery, on: plane) { [self] result in
+        let resume = { [self] (result: Result<ClusterQueryResults, OperationFailure>) in
             guard !isClosed else { return }
             session.resume(with: result)
             advance()
+        }
+        var wait: ReplicaWait?
+        if case .delivery = clusterQuery {
+            wait = ReplicaWait(of: stream) { resume(.success(ClusterQueryResults())) }
+        }
+        administration.directory.perform(clusterQuery, on: plane) { [wait] result in
+            if wait?.end() != false { resume(result) }
         }
     }
 
@@ -513,7 +595,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
                 ? session.bufferedByteCount > 0
                 : (session.isAwaitingAnswer || session.isPostponed)
                     && session.bufferedByteCount > inputHighWaterByteCount
-        let mustPause = isBehind || !isAdmitted
+        let mustPause = quarantine?.isFull ?? isBehind || !isAdmitted
         guard mustPause != isReadingPaused else { return }
         isReadingPaused = mustPause
         if mustPause { stream.pauseReading() } else { stream.resumeReading() }

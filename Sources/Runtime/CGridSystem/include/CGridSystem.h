@@ -107,6 +107,21 @@ void cgrid_socket_prepare(int descriptor);
 // A shim because SHUT_WR is an enumeration on Linux and an integer macro on macOS.
 int cgrid_socket_shut_down_sending(int descriptor);
 
+// Whether the peer has closed or reset the connection, even if input before that is unread; macOS reports only a reset.
+//
+// A shim because POLLRDHUP exists on Linux only.
+int cgrid_socket_has_peer_closed(int descriptor);
+
+// How many received bytes wait to be read.
+//
+// A shim because ioctl takes a variable number of arguments.
+int cgrid_socket_waiting_byte_count(int descriptor);
+
+// How many milliseconds ago a TCP socket last received data; -1 for another socket, or if the system does not tell.
+//
+// A shim because TCP_INFO exists on Linux only.
+int64_t cgrid_socket_silent_milliseconds(int descriptor);
+
 // Makes a UDP socket that is bound to `local`; returns the descriptor, or an errno value made negative.
 //
 // The descriptor is close-on-exec and non-blocking. Sockets that are shared may have one port together: each gets what its

@@ -92,6 +92,7 @@ struct OutputQueue {
 
     mutating func removeAll(returningTo buffers: inout OutputBufferPool) {
         for case .gathered(let buffer) in pieces[firstIndex...] { buffers.giveBack(buffer) }
-        self = OutputQueue()
+        (pieces, firstIndex, offset) = ([], 0, 0)
+        sentByteCount &+= exchange(&byteCount, with: 0)
     }
 }

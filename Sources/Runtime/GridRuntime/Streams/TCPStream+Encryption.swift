@@ -24,7 +24,7 @@ extension TCPStream {
         switch outcome {
         case .done, .needsRoom: break
         case .ended: inputEnded(.endOfFile)
-        case .failed(let failure): end(.untrusted(failure))
+        case .failed(let failure): inputEnded(by: .untrusted(failure))
         }
     }
 
@@ -36,7 +36,7 @@ extension TCPStream {
         var turnByteCount = 0
         while !socket.isWaitingForRoom, turnByteCount < limit {
             let (buffer, outcome) = encryption.takeWire(&output, isLast: isLast)
-            if case .failed(let failure) = outcome { end(.untrusted(failure)) }
+            if case .failed(let failure) = outcome { outputFailed(by: .untrusted(failure)) }
             guard let buffer else { return }
             let (sentByteCount, code) = buffer.withUnsent { TCPSocket.send($0, through: socket.descriptor) }
             turnByteCount += sentByteCount

@@ -48,6 +48,13 @@ package final class TCPStream: @unchecked Sendable {
     /// iteration end, and never after ``close()`` or ``detach()``. Output written until then, such as a reply to the last input, is sent as
     /// far as the operating system takes it at once.
     package var onClosed: ((SocketError?) -> Void)?
+    /// Called once after the last input, if the peer has closed, half-closed or reset the connection.
+    ///
+    /// While it is set, neither that nor a failed send ends the stream, so all input that has arrived is delivered. Output is sent for as
+    /// long as the peer takes it, and is dropped afterwards. The owner has to close the stream.
+    package var onInputEnded: (() -> Void)?
+    /// Whether ``onInputEnded`` has been called.
+    package private(set) var hasInputEnded = false
 
     /// The connection's share of the per-address connection limit, which is released when the connection ends.
     package var place: ConnectionAllowance.Place?
@@ -160,7 +167,7 @@ package final class TCPStream: @unchecked Sendable {
     /// Receives again after ``pauseReading()``.
     package func resumeReading() {
         loop.assertCurrent()
-        guard isReadingPaused else { return }
+        guard isReadingPaused, !hasInputEnded else { return }
         isReadingPaused = false
         if case .open(let socket) = phase { socket.startReading() }
     }
@@ -293,7 +300,19 @@ extension TCPStream: LoopHandleOwner, LoopStream {
     /// The peer has closed, or the connection broke.
     @inline(never)
     func inputEnded(_ code: SystemErrorCode) {
-        end(code == .endOfFile ? nil : error(for: code))
+        inputEnded(by: code == .endOfFile ? nil : error(for: code))
+    }
+
+    func inputEnded(by error: SocketError?) {
+        guard outlivesPeer else { return end(error) }
+        pauseReading()
+        hasInputEnded = true
+        onInputEnded?()
+    }
+
+    private var outlivesPeer: Bool {
+        guard onInputEnded != nil, case .open = phase else { return false }
+        return encryption?.session.isEstablished ?? true
     }
 
     func roomAppeared() {
@@ -380,8 +399,11 @@ extension TCPStream {
         !output.isEmpty && encryption?.session.isEstablished ?? true
     }
 
-    func fail(_ code: SystemErrorCode) {
-        end(error(for: code))
+    /// Handles a failed send.
+    func fail(_ code: SystemErrorCode) { outputFailed(by: error(for: code)) }
+
+    func outputFailed(by error: SocketError) {
+        if outlivesPeer { output.removeAll(returningTo: &loop.outputBuffers) } else { end(error) }
     }
 
     private func error(for code: SystemErrorCode) -> SocketError {
@@ -419,6 +441,7 @@ extension TCPStream {
         onRead = nil
         onDrained = nil
         onSent = nil
+        onInputEnded = nil
         onClosed = nil
         return callback
     }
