@@ -26,6 +26,8 @@ package struct SidecarConfiguration: Hashable, Sendable {
     var templates = [String?](repeating: nil, count: Setting.all.count)
     /// Settings that are valid but probably mistakes, for the program to log when it starts.
     package internal(set) var warnings: [ConfigurationProblem] = []
+    /// The memory limit of the process's cgroup, if it has one.
+    var containerByteCount: Int?
 
     /// Makes the configuration in which nothing is set.
     package init() {}

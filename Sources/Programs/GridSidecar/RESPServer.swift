@@ -137,6 +137,11 @@ package final class RESPServer: ClientPort {
             node: node, configuration: configuration, boundAddress: address, counters: counters,
             channels: channels, reports: reports, facilities: facilities)
         started.withLock { $0 = administration }
+        node.bufferBudget.clients.observeShortage { [weak administration] isShort in
+            administration?.facilities.setShortOfBuffers(isShort)
+            guard !isShort else { return }
+            for roster in administration?.rosters ?? [] { roster.loop.submit { roster.resumeAll() } }
+        }
         node.replica.clients.address = boundAddress.map {
             configuration.addressForClients(bound: $0, peerHost: node.identity.address.host)
         }

@@ -8,4 +8,6 @@ package enum ServerEvent: Hashable, Sendable {
     case clientNotAccepted(SocketError)
     /// A connection was closed, because the client left more unread than is buffered for it.
     case backlogOverflow(remoteAddress: String, limitInBytes: Int)
+    /// A connection was closed, because all clients together exceeded the node's limit on buffers, and this one held the most.
+    case evicted(remoteAddress: String, limitInBytes: Int)
 }

@@ -10,6 +10,7 @@ import GridNode
 import GridRuntime
 import GridSidecar
 import GridSnapshot
+import GridStore
 import GridYAML
 
 /// Runs a node with its Redis and HTTP ports, from startup to shutdown.
@@ -165,6 +166,17 @@ struct Daemon {
         cacheOptions.keysSpanDatabases = false
         cache = GridCache(host: node, options: cacheOptions)
         adoptKeySpaceLimits(of: configuration)
+        limitClientBuffers()
+    }
+
+    private func limitClientBuffers() {
+        let (memory, store) = (ClientMemory(configuration), node.replica.store)
+        node.bufferBudget.clients.enforce(on: node.loops[0]) {
+            let (limit, used) = (store.memoryLimitInBytes, store.statistics.accountedByteCount)
+            return BufferLimits(
+                byteCount: memory.backlogByteCount(memoryLimitInBytes: limit, usedByteCount: used),
+                requestsByteCount: memory.requestsByteCount(memoryLimitInBytes: limit))
+        }
     }
 
     private func start() async {

@@ -3,6 +3,9 @@ import GridIdentity
 import GridSidecar
 
 extension LogEvent {
+    static let reasonOfEviction =
+        "client buffers exceeded the node's limit; disconnected the client that held the most"
+
     /// The line for something at the port for Redis clients.
     init(_ reported: ServerEvent) {
         switch reported {
@@ -19,6 +22,9 @@ extension LogEvent {
                 .with("limit_mb", limitInBytes >> 20)
                 .with(
                     "reason", "disconnected a client that does not read its replies; see resp.max_backlog_mb")
+        case .evicted(let remoteAddress, let limitInBytes):
+            self = LogEvent(.warn, "resp.backlog_overflow").with("remote", remoteAddress)
+                .with("limit_mb", limitInBytes >> 20).with("reason", Self.reasonOfEviction)
         }
     }
 
@@ -27,7 +33,7 @@ extension LogEvent {
         switch reported {
         case .crossProtocolRequest: "http"
         case .clientNotAccepted: "client not accepted"
-        case .backlogOverflow: "backlog overflow"
+        case .backlogOverflow, .evicted: "backlog overflow"
         }
     }
 }

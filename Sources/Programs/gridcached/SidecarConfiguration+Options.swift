@@ -29,14 +29,16 @@ extension SidecarConfiguration {
     var respServerConfiguration: RESPServerConfiguration? {
         guard resp.bindAddress != nil || !resp.unixSocket.isEmpty else { return nil }
         let longest = storage.maximumValueByteCount
-        let standard = RESPLimits()
+        let fitting = ClientMemory(self).messageByteCount ?? .max
+        let requestByteCount = max(RESPLimits().maximumRequestByteCount, longest + 1 << 20)
         var session = SessionConfiguration(
             readLevel: replication.readLevel, writeConcern: replication.writeConcern,
             defaultTimeToLive: member.defaultTimeToLive,
             limits: RESPLimits(
                 maximumKeptBulkByteCount: longest,
-                maximumRequestByteCount: max(standard.maximumRequestByteCount, longest + 1 << 20)),
+                maximumRequestByteCount: min(requestByteCount, fitting)),
             isCluster: resp.isCluster)
+        session.maximumReplyByteCount = min(session.maximumReplyByteCount, fitting)
         session.redirects = resp.redirects
         session.zone = node.zone
         session.keySpaceTimesToLive = Dictionary(

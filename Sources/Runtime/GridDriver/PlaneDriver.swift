@@ -23,6 +23,8 @@ package final class PlaneDriver: @unchecked Sendable {
     @safe @exclusivity(unchecked) private var waiting = GenerationalTable<Waiter>()
     private let gate: RequestGate
     private var gateTimer: LoopTimer?
+    /// The requests with large answers that wait until the node has buffers for their replies.
+    private var waitingForBuffers: [() -> Void] = []
     private var waitingForQueries:
         [ClusterQueryID: (writes: Bool, completion: (Result<ClusterQueryResults, OperationFailure>) -> Void)] =
             [:]
@@ -101,6 +103,7 @@ package final class PlaneDriver: @unchecked Sendable {
     }
 
     fileprivate func begin(_ call: Call) {
+        guard !lacksBuffers(for: call.size) else { return awaitBuffers { [self] in begin(call) } }
         var waiter = Waiter(receiver: call, ticket: 0, isUpdate: call.request.isUpdate)
         if driver != nil, !call.request.usesLocks {
             let byteCount = call.request.byteCount + call.size.byteCount
@@ -114,6 +117,23 @@ package final class PlaneDriver: @unchecked Sendable {
                 call.request, part: call.part, size: call.size, tracedBy: call.trace, named: id, at: now,
                 into: &effects)
         }
+    }
+
+    @inline(__always)
+    private func lacksBuffers(for size: RequestSize) -> Bool {
+        _slowPath(size.byteCount >= BufferHolding.largeByteCount) && driver != nil
+            && loop.ration.budget?.clients.isShort == true
+    }
+
+    @inline(never)
+    private func awaitBuffers(_ retry: @escaping () -> Void) {
+        waitingForBuffers.append(retry)
+        guard waitingForBuffers.count == 1 else { return }
+        _ = loop.schedule(after: ClientBuffers.retryInterval) { [self] in if $0 { retryForBuffers() } }
+    }
+
+    private func retryForBuffers() {
+        for retry in exchange(&waitingForBuffers, with: []) { retry() }
     }
 
     private func serveGate() {
@@ -140,6 +160,10 @@ package final class PlaneDriver: @unchecked Sendable {
         let receiver: any AnswerReceiver = source
         driver.run(mayWait: isGathering) { plane, now, effects in
             feed { request, key, operand, ticket in
+                guard !lacksBuffers(for: request.size) else {
+                    awaitBuffers { source.resumeRequests() }
+                    return false
+                }
                 let byteCount = key.count + operand.count + request.size.byteCount
                 obstacle = gate.obstacle(byteCount: byteCount, at: loop.now)
                 guard obstacle == nil else { return false }
@@ -231,6 +255,7 @@ package final class PlaneDriver: @unchecked Sendable {
             waiter.receiver.receive(.failed(.interrupted(writes: waiter.isUpdate)), for: waiter.ticket)
         }
         gate.close()
+        retryForBuffers()
         gateTimer?.onFire = nil
         gateTimer.take()?.close()
         let unansweredQueries = waitingForQueries

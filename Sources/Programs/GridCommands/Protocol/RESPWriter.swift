@@ -31,6 +31,9 @@ package struct RESPWriter: Sendable {
     /// The errors that were written and not yet taken.
     private var errors: [WrittenError] = []
 
+    /// The storage of more bytes than this would be freed anyway, so ``take()`` gives it away.
+    private static var largestCopiedByteCount: Int { 64 << 10 }
+
     package init(version: RESPVersion = .two) {
         self.version = version
     }
@@ -46,6 +49,7 @@ package struct RESPWriter: Sendable {
 
     /// Takes what was written.
     package mutating func take() -> [UInt8] {
+        if heldOffset == nil, buffer.count > Self.largestCopiedByteCount { return buffer.takeBytes() }
         defer { forgetOutput() }
         return [UInt8](copying: output)
     }

@@ -55,6 +55,9 @@ package final class ClientFacilities: Sendable {
         hasScriptHost.store(replica != nil, ordering: .relaxed)
     }
 
+    /// Has commands on large values wait, or lets them run again; the caller resumes the postponed sessions.
+    package func setShortOfBuffers(_ isShort: Bool) { supervision[.shortage] = isShort }
+
     var hostsScripts: Bool { hasScriptHost.load(ordering: .relaxed) }
 
     /// Whether a `MONITOR` client or a traffic recording observes the commands.

@@ -9,7 +9,7 @@ extension CommandSession {
         mutating get { pipeline.gathers(byteCount: client.reply.byteCount) }
     }
 
-    /// Takes the replies written so far.
+    /// Takes the replies written so far; large ones are not copied.
     package mutating func takeOutput() -> [UInt8] { client.reply.take() }
 
     /// The replies written so far, borrowed without copying.

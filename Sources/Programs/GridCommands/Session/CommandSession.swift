@@ -44,6 +44,7 @@ package struct CommandSession: ~Copyable {
     private var blockCount = 0
     /// Whether blocking commands end without an attempt, because an earlier one has lost its client.
     private var isDeserted = false
+    private var largeReplies = LargeReplyGate()
     var call = CallTimer()
     /// The statistics that all clients of this event loop share.
     let tally: CommandTally
@@ -206,6 +207,9 @@ package struct CommandSession: ~Copyable {
             }
             if let end = client.pauseEnd(of: parser.request, in: table, at: now)
                 ?? client.throttleEnd(of: parser.request, in: table, at: now)
+                ?? (client.facilities.supervision.isIdle
+                    ? nil
+                    : largeReplies.end(of: parser.request, number: commandCount, from: client, in: table, at: now))
             {
                 parser.holdRequest()
                 return .postpone(until: end)

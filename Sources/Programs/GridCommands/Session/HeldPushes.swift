@@ -11,10 +11,15 @@ struct HeldPushes {
     private var messages: [(ChannelMessage, pattern: GlobPattern?)] = []
     private var invalidations: [Invalidation] = []
 
+    /// The size of the messages.
+    private(set) var byteCount = 0
+
     var hasInvalidations: Bool { !invalidations.isEmpty }
 
     mutating func hold(_ message: ChannelMessage, matching pattern: GlobPattern?) {
-        if messages.count < Self.maximumMessageCount { messages.append((message, pattern)) }
+        guard messages.count < Self.maximumMessageCount else { return }
+        messages.append((message, pattern))
+        byteCount += message.channel.count + message.content.count
     }
 
     mutating func hold(_ invalidation: Invalidation) {
@@ -34,7 +39,8 @@ struct HeldPushes {
     }
 
     mutating func takeMessages() -> [(ChannelMessage, pattern: GlobPattern?)] {
-        exchange(&messages, with: [])
+        byteCount = 0
+        return exchange(&messages, with: [])
     }
 
     mutating func takeInvalidations() -> [Invalidation] { exchange(&invalidations, with: []) }

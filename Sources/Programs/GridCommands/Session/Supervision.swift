@@ -9,6 +9,7 @@ final class Supervision: Sendable {
         case keyEvents
         case recording
         case drain
+        case shortage
     }
 
     private let reasons = Atomic<UInt8>(0)

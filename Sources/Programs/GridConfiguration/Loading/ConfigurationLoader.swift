@@ -63,6 +63,7 @@ package struct ConfigurationLoader: Sendable {
         }
         guard problems.isEmpty else { throw ConfigurationProblems(problems: problems) }
 
+        configuration.containerByteCount = containerByteCount
         if let containerByteCount { configuration.fitMemory(toContainerOf: containerByteCount) }
         configuration.derive(hostName: hostName)
         let fitted = file.mayBeGridKV ? configuration.fitGridKVValues() : []

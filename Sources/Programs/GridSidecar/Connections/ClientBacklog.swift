@@ -21,6 +21,7 @@ final class ClientBacklog {
     var onDue: (() -> Void)?
 
     private let stream: TCPStream
+    private let account: ClientAccount
     private let counters: ServerCounters
     private let onEvent: @Sendable (ServerEvent) -> Void
     private var policy: BacklogPolicy
@@ -29,7 +30,6 @@ final class ClientBacklog {
     private var allowedByteCount = ClientBacklog.lowWaterByteCount
     private var isRunningAhead = false
     private var peakByteCount = 0
-    private var share = BufferBudget.Share()
     /// How many bytes of requests had been carried out when the replies backed up.
     private var stalledSinceByteCount: Int?
     /// How many bytes the client had read at the last call of `judge`.
@@ -38,15 +38,16 @@ final class ClientBacklog {
     private(set) var isStalled = false
 
     init(
-        of stream: TCPStream, limitInBytes: Int, counters: ServerCounters,
+        of stream: TCPStream, _ account: ClientAccount, limitInBytes: Int, counters: ServerCounters,
         onEvent: @escaping @Sendable (ServerEvent) -> Void
     ) {
         self.stream = stream
+        self.account = account
         self.counters = counters
         self.onEvent = onEvent
         policy = BacklogPolicy(limitInBytes: limitInBytes)
         stream.lowWaterMark = Self.lowWaterByteCount
-        stream.onSent = { [unowned self] in count($0) }
+        stream.onSent = { [account] in account.noteOutput(queuedByteCount: $0) }
     }
 
     /// Switches between the reduced and the normal low-water mark; call it only while no requests are held back.
@@ -73,7 +74,7 @@ final class ClientBacklog {
 
     /// Returns whether requests have to wait for the client to read; if so, it schedules ``onDue``.
     func holdsRequestsBack() -> Bool {
-        count(stream.queuedByteCount)
+        account.noteOutput(queuedByteCount: stream.queuedByteCount)
         guard stream.queuedByteCount > allowedByteCount else { return false }
         schedule(after: isRunningAhead ? .zero : Self.period)
         return true
@@ -114,20 +115,26 @@ final class ClientBacklog {
 
     /// Stops judging; ``onDue`` is released.
     func stop() {
-        (onDue, stream.onSent) = (nil, nil)
-        count(0)
+        onDue = nil
         timer?.close()
         timer = nil
     }
 
-    /// Trims the heap if the backlog has been large; call it when the buffers are released.
-    func trim() {
-        if peakByteCount >= Self.trimmedByteCount { stream.loop.trimHeap() }
-        peakByteCount = 0
+    /// Stops counting the output; call it when the stream has closed.
+    func close() {
+        account.close()
+        trim()
     }
 
-    private func count(_ unreadByteCount: Int) {
-        share.set(stream.onSent == nil ? 0 : unreadByteCount, in: stream.loop.ration.budget)
+    /// Reports that the client is disconnected because the backlog of all clients has exceeded `limitInBytes`.
+    func reportEviction(limitInBytes: Int) {
+        counters.countBacklogOverflow()
+        onEvent(.evicted(remoteAddress: stream.remoteAddress?.description ?? "?", limitInBytes: limitInBytes))
+    }
+
+    private func trim() {
+        if peakByteCount >= Self.trimmedByteCount { stream.loop.trimHeap() }
+        peakByteCount = 0
     }
 
     private func reportOverflow() {

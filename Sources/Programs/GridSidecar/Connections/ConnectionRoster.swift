@@ -115,7 +115,8 @@ final class ConnectionRoster: @unchecked Sendable {
     /// Resumes all paused connections now.
     func resumeAll() {
         endWaiting()
-        for connection in Array(connections.values) { connection.resumeAfterPause() }
+        // In random order, because the first ones may use up the buffers that all are waiting for.
+        for connection in connections.values.filter(\.isPaused).shuffled() { connection.resumeAfterPause() }
     }
 
     private func endWaiting() {

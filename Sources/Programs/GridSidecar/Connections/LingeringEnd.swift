@@ -26,7 +26,8 @@ final class LingeringEnd {
     /// Sends `reply` after what is queued, and ends the connection; takes over the callbacks of the stream.
     ///
     /// `onEnded` is called once, when the connection is over.
-    static func begin(_ stream: TCPStream, after reply: [UInt8], onEnded: @escaping () -> Void) {
+    @discardableResult
+    static func begin(_ stream: TCPStream, after reply: [UInt8], onEnded: @escaping () -> Void) -> LingeringEnd {
         let end = LingeringEnd(stream, onEnded: onEnded)
         stream.onRead = { bytes in end.discard(bytes) }
         stream.onDrained = { end.shutDown() }
@@ -43,6 +44,7 @@ final class LingeringEnd {
         } else if stream.queuedByteCount == 0 {
             end.shutDown()
         }
+        return end
     }
 
     private init(_ stream: TCPStream, onEnded: @escaping () -> Void) {
@@ -71,7 +73,8 @@ final class LingeringEnd {
         if discardedByteCount > Self.maximumDiscardedByteCount { cutOff() }
     }
 
-    private func cutOff() {
+    /// Ends the connection at once.
+    func cutOff() {
         stream.close()
         // `close()` does not call `onClosed`.
         finish()

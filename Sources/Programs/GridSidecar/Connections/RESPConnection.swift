@@ -16,7 +16,7 @@ import GridTLS
 /// - replies that the client does not read: see ``BacklogPolicy``;
 /// - requests behind one that is being carried out, or for which the plane has no room: nothing more is received;
 /// - one request or reply: the session's own limits;
-/// - the buffers of all clients together: see ``ReadTurns``.
+/// - the buffers of all clients together: see ``ReadTurns`` and ``GridRuntime/BufferLedger``.
 ///
 /// The end of the input ends the connection only after every complete request has been executed and its reply has been sent or refused.
 /// Commands no longer block then. Input that a ``GridRuntime/Stall`` has made old is dropped instead if its client has gone.
@@ -34,8 +34,15 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         case afterRequests
     }
 
+    /// Lets the ledger reach a connection that does not exist yet when its account is made.
+    private final class Reference: @unchecked Sendable {
+        // `@unchecked Sendable`: it is read and written on the connection's loop only.
+        weak var connection: RESPConnection?
+    }
+
     private let stream: TCPStream
     private let backlog: ClientBacklog
+    private let account: ClientAccount
     private let claim = ReadTurns.Claim()
     private let budget: BufferBudget
     private let plane: PlaneDriver
@@ -45,6 +52,9 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private let counters: ServerCounters
     private let onEvent: @Sendable (ServerEvent) -> Void
     private let inputHighWaterByteCount: Int
+    /// More waiting input than this is not one request in transit, but backlog.
+    private let transitByteCount: Int
+    private let maximumReplyByteCount: Int
     @safe @exclusivity(unchecked) private var session: CommandSession
     @safe @exclusivity(unchecked) private var isAdvancing = false
     /// Whether `advance()` is scheduled for the end of this loop iteration.
@@ -62,7 +72,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     @safe @exclusivity(unchecked) private var awaitedByteCount = 0
     @safe @exclusivity(unchecked) private var hasYielded = false
     private var isReadingPaused = false
+    /// Whether the session's buffers count against the node's budget.
+    @safe @exclusivity(unchecked) private var isCharged = false
+    /// Whether reading is paused until the buffers of other clients shrink.
+    private var isAwaitingRoom = false
     private var isClosed = false
+    private weak var lingering: LingeringEnd?
     /// Set while the client has `CLIENT TRACKING` on.
     @safe @exclusivity(unchecked) private var tracking: ClientTracking?
     /// Set while a command is blocked.
@@ -123,9 +138,16 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             connection: client, configuration: configuration.session, facilities: administration.facilities,
             tally: roster.tally(of: configuration.session.dialect))
         session.slice = TimeSlice { [replica] in replica.wall }
+        transitByteCount = configuration.session.limits.maximumKeptBulkByteCount + 1 << 20
+        maximumReplyByteCount = configuration.session.maximumReplyByteCount
+        let reference = Reference()
+        account = ClientAccount(of: stream, in: budget.clients) { [loop = plane.loop] limitInBytes in
+            loop.submit { reference.connection?.evict(limitInBytes: limitInBytes) }
+        }
         backlog = ClientBacklog(
-            of: stream, limitInBytes: configuration.maximumBacklogByteCount, counters: counters,
+            of: stream, account, limitInBytes: configuration.maximumBacklogByteCount, counters: counters,
             onEvent: onEvent)
+        reference.connection = self
     }
 
     // MARK: Events
@@ -197,9 +219,11 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         advance()
     }
 
-    /// Resumes a request that was postponed, for example by `CLIENT PAUSE`.
+    /// Whether a request was postponed, for example by `CLIENT PAUSE`, or has to wait for buffers.
+    var isPaused: Bool { session.isPostponed || isAwaitingRoom }
+
     func resumeAfterPause() {
-        if session.isPostponed, !isClosed { advance() }
+        if !isClosed { advance() }
     }
 
     var isLight: Bool { session.hasOneRequest }
@@ -217,7 +241,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
 
     private func closed() {
         stopServing()
-        backlog.trim()
+        backlog.close()
         counters.clientLeft()
     }
 
@@ -264,7 +288,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         checkAgain()
         session.releaseMemory(above: roster.keptByteCount)
         // Nothing else resumes reading from a blocked client once the buffer budget has room again.
-        if isReadingPaused { adjustReading() }
+        if tracking != nil { isCharged = true }
+        if isReadingPaused || isCharged { adjustReading() }
         backlog.trimIfWorkedOff(waitingByteCount: session.bufferedByteCount)
     }
 
@@ -290,6 +315,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             !session.isWithinCommand, session.bufferedByteCount == 0
         else { return }
         end()
+    }
+
+    private func evict(limitInBytes: Int) {
+        guard !isClosed || lingering != nil else { return }
+        backlog.reportEviction(limitInBytes: limitInBytes)
+        if let lingering { lingering.cutOff() } else { cutOff() }
     }
 
     private func cutOff() {
@@ -398,8 +429,9 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let reply = session.takeOutput()
         roster.traffic.count(sent: reply.count)
         stopServing()
-        LingeringEnd.begin(stream, after: reply) { [counters, backlog] in
-            backlog.trim()
+        lingering = LingeringEnd.begin(stream, after: reply) { [self] in
+            lingering = nil
+            backlog.close()
             counters.clientLeft()
         }
     }
@@ -447,8 +479,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let events = administration.facilities.keyEvents.watchesRequests ? session.events : nil
         for request in requests { administration.trackedKeys.note(request, at: now) }
         awaitedByteCount = requests.reduce(0) { $0 + $1.byteCount }
-        RequestGroup.perform(requests, part: session.awaitedPart, on: plane, of: node, at: now) {
-            [self] answers in
+        let reading = RequestGroup.Reading(part: session.awaitedPart, maximumByteCount: maximumReplyByteCount)
+        RequestGroup.perform(requests, reading, on: plane, of: node, at: now) { [self] answers in
             awaitedByteCount = 0
             // Tracking clients and keyspace subscribers are notified of a change even if its writer has disconnected.
             note(requests, answers, as: events)
@@ -554,9 +586,16 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     /// Sends the client a pushed message, which `push` writes to the session.
     private func deliver(_ push: (inout CommandSession) -> Void = { _ in }) {
         guard !isClosed else { return }
+        // An evicted client gets nothing more, and its eviction is already in the loop's queue.
+        guard !account.isEvicted else { return }
         push(&session)
         guard backlog.admitsMessage() else { return cutOff() }
         if !isAdvancing, !isAnnouncing { deliverOutput() }
+        account.notePush()
+        if session.unsentByteCount >= BufferBudget.smallByteCount {
+            isCharged = true
+            adjustReading()
+        }
     }
 
     private func administer(_ request: AdministrativeRequest) {
@@ -571,9 +610,18 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     /// Hands the replies to the stream, which sends them at the end of the iteration, or at once when no more will follow.
     @inline(__always)
     private func deliverOutput(atOnce: Bool = false) {
+        guard session.outputByteCount <= TCPStream.sentByteCountPerTurn else { return deliverLargeOutput() }
         let isSent = pass(session.output, atOnce: atOnce)
         session.forgetOutput()
         if !isSent, !isAwaitingDrain { isAwaitingDrain = backlog.holdsRequestsBack() }
+    }
+
+    @inline(never)
+    private func deliverLargeOutput() {
+        roster.traffic.count(sent: session.outputByteCount)
+        stream.write(session.takeOutput())
+        session.forgetOutput()
+        if !isAwaitingDrain { isAwaitingDrain = backlog.holdsRequestsBack() }
     }
 
     /// Writes the replies to the stream; returns `true` if none of them remains queued.
@@ -605,7 +653,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private func isAdmitted() -> Bool {
         session.releaseMemory(above: min(isFrugal ? BufferBudget.smallByteCount : .max, roster.keptByteCount))
         let heldByteCount = session.heldByteCount + awaitedByteCount
-        guard heldByteCount >= BufferBudget.smallByteCount || !claim.isClear else { return true }
+        return heldByteCount < BufferBudget.smallByteCount && !isCharged || isAdmitted(holding: heldByteCount)
+    }
+
+    @inline(never)
+    private func isAdmitted(holding heldByteCount: Int) -> Bool {
+        guard !isClosed else { return true }
         let activity: ReadTurns.Usage.Activity =
             isAwaitingDrain
             ? .waiting
@@ -617,8 +670,32 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
                 activity: activity, heldByteCount: heldByteCount, missingByteCount: session.missingByteCount,
                 commandCount: session.commandCount, receivedByteCount: receivedByteCount))
         stream.readByteLimit = claim.readByteLimit
+        var holding = holding(isServed: activity == .working || activity == .needsInput && !isAdmitted)
+        isCharged = !claim.isClear || holding.byteCount >= BufferBudget.smallByteCount
+        account.record(holding)
         // A blocking client reads only after it has written its whole pipeline.
-        return isAdmitted || isAwaitingDrain && backlog.isStalled
+        let wantsInput = isAdmitted || isAwaitingDrain && backlog.isStalled
+        isAwaitingRoom = wantsInput && !hasRoom(forMoreOf: holding, activity)
+        guard isAwaitingRoom else { return wantsInput }
+        holding.isServed = !isAwaitingDrain
+        account.record(holding)
+        roster.resumeAll(after: ClientBuffers.retryInterval)
+        return false
+    }
+
+    private func hasRoom(forMoreOf holding: BufferHolding, _ activity: ReadTurns.Usage.Activity) -> Bool {
+        guard !isAwaitingDrain else { return !budget.clients.isCrowded }
+        return activity != .needsInput || holding.inputByteCount < BufferHolding.largeByteCount
+            || account.admitsInput(missingByteCount: session.missingByteCount)
+    }
+
+    private func holding(isServed: Bool) -> BufferHolding {
+        let waitingByteCount = session.waitingByteCount
+        let inTransit = isAwaitingDrain ? 0 : min(waitingByteCount, transitByteCount)
+        return BufferHolding(
+            input: inTransit + session.pipelinedByteCount + awaitedByteCount,
+            backlog: waitingByteCount - inTransit + session.unsentByteCount + (tracking?.byteCount ?? 0),
+            moved: receivedByteCount, isServed: isServed)
     }
 
     private func countCommands() {

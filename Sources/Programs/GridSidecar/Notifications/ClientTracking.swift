@@ -35,6 +35,9 @@ final class ClientTracking {
 
     func adopt(_ tracking: Tracking) { keys.admit(tracker, prefixes: tracking.prefixes) }
 
+    /// The size of the pending invalidations.
+    var byteCount: Int { tracker.byteCount }
+
     func end() { keys.remove(tracker) }
 
     /// Tracks the keys of a command; returns those that cannot be tracked.

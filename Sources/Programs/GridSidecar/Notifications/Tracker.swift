@@ -48,6 +48,8 @@ final class Tracker: Sendable {
 
     func tellOfEverything() { add { $0 = Backlog(isOfEverything: true) } }
 
+    var byteCount: Int { backlog.withLock { $0.byteCount } }
+
     func takeBacklog() -> Backlog { backlog.withLock { exchange(&$0, with: Backlog()) } }
 
     private func add(_ change: (inout Backlog) -> Void) {

@@ -11,14 +11,21 @@ import GridStore
 final class RequestGroup: @unchecked Sendable {
     // `@unchecked Sendable`: it is confined to the thread of the plane's loop, to which it submits its next turn.
 
+    /// What is read for the command.
+    struct Reading {
+        /// What is needed of each value.
+        let part: ValuePart
+        /// Once the values exceed this, the remaining reads fail, because a command may name a long value a million times.
+        let maximumByteCount: Int
+    }
+
     /// The most keys whose requests are started in one turn, and the most that are in flight together.
     private static let maximumKeyCount = 4_096
     /// How many requests of one group are under way at most.
     private static let maximumPendingCount = 256
 
     private let requests: [CacheRequest]
-    /// What is needed of the values that are read.
-    private let part: ValuePart
+    private let reading: Reading
     private let plane: PlaneDriver
     private let node: NodeDriver
     private let wall: WallTime
@@ -30,14 +37,15 @@ final class RequestGroup: @unchecked Sendable {
     /// Whether a turn is in progress, or submitted.
     private var isBeginning = false
     private var pendingKeyCount = 0
+    private var valueByteCount = 0
 
     private init(
-        _ requests: [CacheRequest], part: ValuePart, on plane: PlaneDriver, of node: NodeDriver,
+        _ requests: [CacheRequest], _ reading: Reading, on plane: PlaneDriver, of node: NodeDriver,
         at wall: WallTime,
         _ completion: @escaping ([CacheAnswer]) -> Void
     ) {
         self.requests = requests
-        self.part = part
+        self.reading = reading
         self.plane = plane
         self.node = node
         self.wall = wall
@@ -47,11 +55,11 @@ final class RequestGroup: @unchecked Sendable {
 
     /// Carries out `requests`, and calls `completion` with their answers in the same order.
     static func perform(
-        _ requests: [CacheRequest], part: ValuePart, on plane: PlaneDriver, of node: NodeDriver,
+        _ requests: [CacheRequest], _ reading: Reading, on plane: PlaneDriver, of node: NodeDriver,
         at wall: WallTime,
         _ completion: @escaping ([CacheAnswer]) -> Void
     ) {
-        let group = RequestGroup(requests, part: part, on: plane, of: node, at: wall, completion)
+        let group = RequestGroup(requests, reading, on: plane, of: node, at: wall, completion)
         // Start a large group in the next iteration: preparing it took time, and the loop's cached clock is stale until then.
         let isLarge = requests.reduce(0) { $0 + $1.keyCount } > maximumKeyCount
         if isLarge { group.submitTurn() } else { group.beginMore() }
@@ -72,7 +80,10 @@ final class RequestGroup: @unchecked Sendable {
             let index = begunCount
             begunCount += 1
             keyCount += requests[index].keyCount
-            if let answer = node.performLocally(requests[index], part: part, at: wall) {
+            if valueByteCount > reading.maximumByteCount, case .read = requests[index] {
+                let maximum = reading.maximumByteCount
+                receive(.failed(.valueTooLarge(byteCount: valueByteCount, maximum: maximum)), at: index)
+            } else if let answer = node.performLocally(requests[index], part: reading.part, at: wall) {
                 receive(answer, at: index)
             } else {
                 ask(index)
@@ -86,7 +97,7 @@ final class RequestGroup: @unchecked Sendable {
 
     private func ask(_ index: Int) {
         pendingKeyCount += requests[index].keyCount
-        plane.perform(requests[index], part: part) { [self] answer in
+        plane.perform(requests[index], part: reading.part) { [self] answer in
             pendingKeyCount -= requests[index].keyCount
             receive(answer, at: index)
             // If the answer came synchronously, the running `beginMore()` continues by itself.
@@ -95,6 +106,7 @@ final class RequestGroup: @unchecked Sendable {
     }
 
     private func receive(_ answer: CacheAnswer, at index: Int) {
+        if case .found(let entry) = answer { valueByteCount += entry.value.count }
         answers[index] = answer
         answeredCount += 1
     }

@@ -2,7 +2,7 @@ public import Synchronization
 
 /// How many bytes the connections of a node, to clients and to peers, hold in buffers together.
 ///
-/// It refuses nothing. While it is exhausted, the node reads less from its clients.
+/// While it is exhausted, the node reads less from its clients. What that cannot bound is limited by ``clients``.
 @usableFromInline
 package final class BufferBudget: Sendable {
     /// The bytes that one connection has charged to the budget.
@@ -26,6 +26,8 @@ package final class BufferBudget: Sendable {
 
     @usableFromInline package let limitInBytes: Int
     @usableFromInline let usedByteCount = Atomic(0)
+
+    package let clients = ClientBuffers()
 
     package init(memoryLimitInBytes: Int) { limitInBytes = max(memoryLimitInBytes / 64, 2 << 20) }
 

@@ -27,6 +27,9 @@ struct OutputQueue {
 
     var isEmpty: Bool { byteCount == 0 }
 
+    /// How many bytes are in memory, which includes the part of the first piece that has been sent.
+    var heldByteCount: Int { byteCount + offset }
+
     /// The length of `pieces`, including the elements that have already been sent.
     var placeCount: Int { pieces.count }
 

@@ -60,7 +60,7 @@ package final class TCPStream: @unchecked Sendable {
     package var place: ConnectionAllowance.Place?
 
     /// How much is sent before the loop serves other sockets, so that a large transfer does not delay a probe.
-    static let sentByteCountPerTurn = 256 * 1024
+    package static var sentByteCountPerTurn: Int { 256 * 1024 }
 
     /// The number of queued bytes at which a paused producer may resume.
     @safe @exclusivity(unchecked) package var lowWaterMark = 64 * 1024 {
@@ -180,6 +180,9 @@ package final class TCPStream: @unchecked Sendable {
         return output.byteCount + (encryption?.waitingByteCount ?? 0)
     }
 
+    /// How much memory the queued bytes take; a large write is freed only when all of it is sent.
+    package var heldByteCount: Int { output.heldByteCount }
+
     /// How many bytes have left the queue; it stands still while the peer does not read.
     package var dequeuedByteCount: Int { output.sentByteCount }
 
@@ -203,18 +206,24 @@ package final class TCPStream: @unchecked Sendable {
     }
 
     /// Sends bytes without copying them if no output is queued, and queues the rest; returns whether all were sent.
+    ///
+    /// It is meant for at most ``sentByteCountPerTurn`` bytes.
     package func send(_ bytes: Span<UInt8>) -> Bool {
         loop.assertCurrent()
         var byteCount = 0
         if let plainDescriptor, output.isEmpty {
             // The error is ignored here, because sending the queued rest fails too, and reports it.
-            byteCount =
-                TCPSocket.send(bytes.extracting(first: Self.sentByteCountPerTurn), through: plainDescriptor)
-                .byteCount
+            byteCount = TCPSocket.send(bytes, through: plainDescriptor).byteCount
         }
         guard _slowPath(byteCount < bytes.count) else { return true }
         write(bytes.extracting(droppingFirst: byteCount))
         return false
+    }
+
+    /// Sends queued output now instead of at the end of the iteration, as far as the operating system takes it.
+    package func flush() {
+        loop.assertCurrent()
+        if case .open(let socket) = phase { sendOutput(through: socket) }
     }
 
     private func noteOutput() {

@@ -1,0 +1,49 @@
+/// How much memory the clients of a node may take, which follows from what its process may use.
+package struct ClientMemory: Hashable, Sendable {
+    /// What the process needs beside 1.1 times its memory limit.
+    private static let programByteCount = 48 << 20
+
+    private let valueByteCount: Int
+    private let containerByteCount: Int?
+    /// `resp.max_backlog_mb`, if the operator has set it.
+    private let chosenBacklogByteCount: Int?
+    /// The longest request, transaction or reply that fits into the container; `nil` outside one.
+    package let messageByteCount: Int?
+
+    package init(_ configuration: SidecarConfiguration) {
+        let valueByteCount = configuration.storage.maximumValueByteCount
+        self.valueByteCount = valueByteCount
+        containerByteCount = configuration.containerByteCount
+        let isChosen = configuration.origin(of: "resp.max_backlog_mb") != .standard
+        chosenBacklogByteCount = isChosen ? configuration.resp.maximumBacklogInMebibytes << 20 : nil
+        let limit = configuration.storage.memoryLimitInBytes
+        // A message is in memory up to three times.
+        messageByteCount = containerByteCount.map {
+            max(($0 - limit - limit / 10 - Self.programByteCount) / 3, valueByteCount + 1 << 20)
+        }
+    }
+
+    /// The limit on the large requests that are in transit together.
+    package func requestsByteCount(memoryLimitInBytes: Int) -> Int {
+        reservedByteCount(memoryLimitInBytes: memoryLimitInBytes) / 2
+    }
+
+    /// The limit on the backlog of all clients, while the store takes `usedByteCount` bytes.
+    ///
+    /// Clients may borrow half of what the store leaves unused; the other half covers a buffer that is copied as it grows.
+    package func backlogByteCount(memoryLimitInBytes: Int, usedByteCount: Int) -> Int {
+        let unusedByteCount = max(0, min(memoryLimitInBytes, (containerByteCount ?? .max) / 2) - usedByteCount)
+        let derived = reservedByteCount(memoryLimitInBytes: memoryLimitInBytes) + unusedByteCount / 2
+        return max(derived, Self.withHeadroom(chosenBacklogByteCount ?? 0))
+    }
+
+    /// What clients may hold at a full node.
+    private func reservedByteCount(memoryLimitInBytes: Int) -> Int {
+        let wanted = max(memoryLimitInBytes / 16 + 8 << 20, Self.withHeadroom(valueByteCount))
+        guard let containerByteCount else { return wanted }
+        return min(wanted, max((containerByteCount - memoryLimitInBytes) / 4, 8 << 20))
+    }
+
+    /// A limit under which one client can hold `byteCount` bytes for good.
+    private static func withHeadroom(_ byteCount: Int) -> Int { byteCount + byteCount / 4 }
+}

@@ -1,0 +1,75 @@
+import GridRuntime
+
+/// Reports what one connection buffers to the node's ``GridRuntime/BufferBudget`` and its ledger.
+///
+/// Confined to the thread of the stream's loop.
+final class ClientAccount {
+    /// Pushes are sent at once when so many bytes are queued, so that only what the client has not taken counts as backlog.
+    private static let flushedByteCount = 32 << 10
+
+    /// Whether the connection has to be closed.
+    private(set) var isEvicted = false
+
+    private let stream: TCPStream
+    private let account: ClientBuffers.Account
+    /// What the session holds.
+    private var session = BufferHolding()
+    /// Whether the stream holds pushes, whose source cannot be slowed down.
+    private var hasPushes = false
+    private var isRecorded = false
+    /// What the stream holds.
+    @safe @exclusivity(unchecked) private var share = BufferBudget.Share()
+
+    /// `onEvicted` is called on any thread.
+    init(of stream: TCPStream, in buffers: ClientBuffers, onEvicted: @escaping @Sendable (Int) -> Void) {
+        self.stream = stream
+        account = ClientBuffers.Account(in: buffers, onEvicted: onEvicted)
+    }
+
+    /// Records what the session holds, together with the stream's output.
+    @inline(never)
+    func record(_ session: BufferHolding? = nil) {
+        self.session = session ?? self.session
+        var holding = self.session
+        share.set(stream.heldByteCount, in: stream.loop.ration.budget)
+        let unreadByteCount = share.byteCount
+        if unreadByteCount == 0 { hasPushes = false }
+        holding.movedByteCount += stream.dequeuedByteCount
+        if hasPushes {
+            holding.backlogByteCount += unreadByteCount
+        } else {
+            holding.outputByteCount += unreadByteCount
+        }
+        guard holding.byteCount >= BufferBudget.smallByteCount else { return clear() }
+        isRecorded = true
+        if !account.record(holding) { isEvicted = true }
+    }
+
+    /// Notes that the stream's output may have grown or shrunk.
+    @inline(__always)
+    func noteOutput(queuedByteCount: Int) {
+        if queuedByteCount >= BufferBudget.smallByteCount || share.byteCount > 0 { record() }
+    }
+
+    /// Notes that a push has been written to the stream.
+    func notePush() {
+        guard stream.queuedByteCount >= Self.flushedByteCount else { return }
+        stream.flush()
+        hasPushes = true
+        record()
+    }
+
+    /// Returns whether more of a large request may be read; if not, ask again soon.
+    func admitsInput(missingByteCount: Int) -> Bool { account.admitsInput(missingByteCount: missingByteCount) }
+
+    /// Ends the charges of a connection that has closed.
+    func close() {
+        share.set(0, in: stream.loop.ration.budget)
+        clear()
+    }
+
+    private func clear() {
+        if isRecorded { account.clear() }
+        isRecorded = false
+    }
+}

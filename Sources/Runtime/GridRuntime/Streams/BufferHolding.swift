@@ -1,0 +1,23 @@
+/// What one client holds in buffers, as its connection reports it to the ``BufferLedger``; no byte is in two of the counts.
+package struct BufferHolding: Hashable, Sendable {
+    /// Smaller requests and replies never wait for the ledger; the ``BufferBudget`` alone slows their clients down.
+    package static var largeByteCount: Int { 64 << 10 }
+
+    /// The requests that are being received or executed.
+    package var inputByteCount: Int
+    /// The replies that are being sent.
+    package var outputByteCount: Int
+    /// What the client can pile up although the node slows it down.
+    package var backlogByteCount: Int
+    /// How many bytes the client has sent and read in all.
+    package var movedByteCount: Int
+    /// Whether the client is waiting for the node, so that a lack of progress is not its fault.
+    package var isServed: Bool
+
+    package init(input: Int = 0, output: Int = 0, backlog: Int = 0, moved: Int = 0, isServed: Bool = false) {
+        (inputByteCount, outputByteCount, backlogByteCount) = (input, output, backlog)
+        (movedByteCount, self.isServed) = (moved, isServed)
+    }
+
+    package var byteCount: Int { inputByteCount + outputByteCount + backlogByteCount }
+}

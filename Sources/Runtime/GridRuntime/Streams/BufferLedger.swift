@@ -1,0 +1,160 @@
+/// What the clients of a node hold in buffers, and which of them has to wait or be disconnected.
+///
+/// Bytes are either *in transit* or *backlog*. A large request or reply is in transit while its client keeps sending or reading, so waiting
+/// frees it. Backlog does not drain by itself: unread messages, requests behind unread replies, and all that a stalled client holds.
+///
+/// | When | Then |
+/// | --- | --- |
+/// | large requests in transit exceed their limit | their clients finish them one at a time |
+/// | large replies in transit and the backlog exceed the limit | reads of large values wait |
+/// | the backlog exceeds 7/8 of the limit | requests behind unread replies stay in the kernel |
+/// | the backlog exceeds the limit, or 7/8 of it for three seconds | the client with the most backlog is evicted |
+///
+/// It reads no clock: time passes with each call of ``review()``.
+package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
+    private struct Entry: Sendable {
+        var holding = BufferHolding()
+        /// How many bytes the client had moved when it last made progress, and how many reviews ago that was.
+        var movedByteCount = 0
+        var idleReviewCount = 0
+        /// The most input that it has held since it joined the line; `nil` outside the line.
+        var peakByteCount: Int?
+        var isFirstInLine = false
+        var isEvicted = false
+
+        var isStalled: Bool { idleReviewCount >= BufferLedger.stalledReviewCount }
+
+        var sums: Sums {
+            guard !isEvicted else { return Sums() }
+            var sums = Sums(all: holding.byteCount, backlog: holding.backlogByteCount)
+            if isStalled {
+                sums.backlog = holding.byteCount
+                return sums
+            }
+            if peakByteCount != nil, !isFirstInLine {
+                sums.backlog += holding.inputByteCount
+            } else if holding.inputByteCount >= BufferHolding.largeByteCount {
+                sums.input = holding.inputByteCount
+            }
+            if holding.outputByteCount >= BufferHolding.largeByteCount { sums.output = holding.outputByteCount }
+            return sums
+        }
+    }
+
+    /// Byte counts; `input` and `output` are those in transit.
+    private struct Sums: Sendable {
+        var all = 0
+        var backlog = 0
+        var input = 0
+        var output = 0
+
+        mutating func add(_ other: Sums, times factor: Int) {
+            all += factor * other.all
+            backlog += factor * other.backlog
+            input += factor * other.input
+            output += factor * other.output
+        }
+    }
+
+    package static var reviewInterval: Duration { .milliseconds(50) }
+    /// A client that has moved less than this in `stalledReviewCount` reviews has stalled.
+    private static var progressByteCount: Int { 32 << 10 }
+    private static var stalledReviewCount: Int { 20 }
+    /// After so many reviews without progress, the first client in line loses its place.
+    private static var hesitantReviewCount: Int { 3 }
+    private static var crowdedReviewCount: Int { 60 }
+
+    package var limits: BufferLimits
+    private var entries: [Client: Entry] = [:]
+    /// The clients whose large requests do not fit; the first may go on.
+    private var line: [Client] = []
+    private var sums = Sums()
+    private var crowdedCount = 0
+
+    package init(_ limits: BufferLimits) { self.limits = limits }
+
+    /// Whether reads of large values have to wait.
+    package var isShort: Bool { sums.output > 0 && sums.output + sums.backlog > limits.byteCount }
+
+    /// Whether the backlog is close to the limit.
+    package var isCrowded: Bool { sums.backlog > limits.byteCount - limits.byteCount / 8 }
+
+    /// Whether ``review()`` has to be called, every ``reviewInterval``.
+    package var needsReviews: Bool { sums.all > limits.requestsByteCount || !line.isEmpty }
+
+    package func isEvicted(_ client: Client) -> Bool { entries[client]?.isEvicted ?? false }
+
+    package mutating func record(_ holding: BufferHolding, of client: Client) {
+        change(client) { entry in
+            entry.holding = holding
+            if holding.isServed || holding.movedByteCount - entry.movedByteCount >= Self.progressByteCount {
+                (entry.movedByteCount, entry.idleReviewCount) = (holding.movedByteCount, 0)
+            }
+            entry.peakByteCount = entry.peakByteCount.map { max($0, holding.inputByteCount) }
+        }
+        // The request has been executed.
+        if let peak = entries[client]?.peakByteCount, holding.inputByteCount < peak / 2 { leaveLine(client) }
+    }
+
+    package mutating func remove(_ client: Client) {
+        leaveLine(client)
+        if let entry = entries.removeValue(forKey: client) { sums.add(entry.sums, times: -1) }
+    }
+
+    /// Returns whether the client may send more of a large request that lacks `missingByteCount` bytes; if not, it has to ask again.
+    package mutating func admitsInput(of client: Client, missingByteCount: Int) -> Bool {
+        guard let entry = entries[client] else { return true }
+        let othersByteCount = sums.input - entry.sums.input
+        if !entry.isFirstInLine,
+            othersByteCount + entry.holding.inputByteCount + missingByteCount <= limits.requestsByteCount
+        {
+            leaveLine(client)
+            return true
+        }
+        if entry.peakByteCount == nil {
+            line.append(client)
+            change(client) { [isFirst = line.count == 1] entry in
+                (entry.peakByteCount, entry.isFirstInLine) = (entry.holding.inputByteCount, isFirst)
+            }
+        }
+        return line.first == client && othersByteCount <= limits.requestsByteCount
+    }
+
+    /// Lets one ``reviewInterval`` pass.
+    package mutating func review() {
+        for (client, entry) in entries where !entry.holding.isServed && !entry.isStalled {
+            change(client) { $0.idleReviewCount += 1 }
+        }
+        if let first = line.first, entries[first]?.idleReviewCount ?? 0 >= Self.hesitantReviewCount {
+            leaveLine(first)
+        }
+        crowdedCount = isCrowded ? crowdedCount + 1 : 0
+    }
+
+    /// Returns the next client to disconnect, if any; its bytes no longer count.
+    package mutating func evict() -> Client? {
+        let isOver = sums.backlog > limits.byteCount
+        guard isOver || isCrowded && crowdedCount >= Self.crowdedReviewCount,
+            let (client, entry) = entries.max(by: { $0.value.sums.backlog < $1.value.sums.backlog }),
+            isOver || entry.isStalled
+        else { return nil }
+        leaveLine(client)
+        change(client) { $0.isEvicted = true }
+        return client
+    }
+
+    private mutating func leaveLine(_ client: Client) {
+        guard entries[client]?.peakByteCount != nil else { return }
+        line.removeAll { $0 == client }
+        change(client) { ($0.peakByteCount, $0.isFirstInLine) = (nil, false) }
+        if let first = line.first { change(first) { $0.isFirstInLine = true } }
+    }
+
+    private mutating func change(_ client: Client, _ body: (inout Entry) -> Void) {
+        var entry = entries[client] ?? Entry()
+        sums.add(entry.sums, times: -1)
+        body(&entry)
+        sums.add(entry.sums, times: 1)
+        entries[client] = entry
+    }
+}
