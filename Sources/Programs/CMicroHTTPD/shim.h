@@ -6,23 +6,41 @@
 
 // Swift cannot call functions with a variable number of arguments; these do.
 
-// Serves the port of `listener` on a thread of its own; returns null when the system refuses.
+// Serves the connections that are added, within each call of MHD_run; returns null when the system refuses.
 //
 // `context` is the first argument of every callback. What `begin` returns belongs to its request, until `complete`.
 static inline struct MHD_Daemon *cgrid_http_start(
-    int listener, unsigned int connection_count,
+    unsigned int connection_count,
     size_t connection_byte_count, void *(*begin)(void *, const char *, struct MHD_Connection *),
     MHD_AccessHandlerCallback receive, MHD_RequestCompletedCallback complete,
     MHD_NotifyConnectionCallback notify, void *context) {
     return MHD_start_daemon(
-        MHD_USE_AUTO_INTERNAL_THREAD | MHD_USE_SUSPEND_RESUME, 0, 0, 0, receive, context,
-        MHD_OPTION_LISTEN_SOCKET, (MHD_socket)listener,
+        MHD_USE_AUTO | MHD_USE_SUSPEND_RESUME | MHD_USE_NO_LISTEN_SOCKET, 0, 0, 0, receive, context,
         MHD_OPTION_CONNECTION_LIMIT, connection_count,
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, connection_byte_count,
         MHD_OPTION_URI_LOG_CALLBACK, begin, context,
         MHD_OPTION_NOTIFY_COMPLETED, complete, context,
         MHD_OPTION_NOTIFY_CONNECTION, notify, context,
         MHD_OPTION_END);
+}
+
+// Has the server take over a connected Unix socket, which it closes even if it fails.
+static inline int cgrid_http_add(struct MHD_Daemon *daemon, int descriptor) {
+    const struct sockaddr address = {.sa_family = AF_UNIX};
+    return MHD_add_connection(daemon, descriptor, &address, sizeof address) == MHD_YES;
+}
+
+// Serves what is ready; returns whether there is more to do at once.
+static inline int cgrid_http_run(struct MHD_Daemon *daemon) {
+    (void)MHD_run(daemon);
+    MHD_UNSIGNED_LONG_LONG timeout = 0;
+    return MHD_get_timeout(daemon, &timeout) == MHD_YES && timeout == 0;
+}
+
+// Whether bytes wait at a descriptor that was added.
+static inline int cgrid_http_has_input(int descriptor) {
+    char byte;
+    return recv(descriptor, &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
 }
 
 // The descriptor of a connection, which is open until its end was notified.
@@ -35,8 +53,10 @@ static inline struct MHD_Response *cgrid_http_response(const void *bytes, size_t
     return MHD_create_response_from_buffer(byte_count, (void *)bytes, MHD_RESPMEM_MUST_COPY);
 }
 
-// A response whose body `read` gives piece by piece, until it returns -1; null when memory is short.
+// A response whose body `read` gives piece by piece, up to `byte_count` or, if that is negative, until it
+// returns -1; null when memory is short.
 static inline struct MHD_Response *cgrid_http_stream(
-    MHD_ContentReaderCallback read, MHD_ContentReaderFreeCallback release, void *context) {
-    return MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, 16384, read, context, release);
+    int64_t byte_count, MHD_ContentReaderCallback read, MHD_ContentReaderFreeCallback release, void *context) {
+    if (byte_count < 0) return MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, 16384, read, context, release);
+    return MHD_create_response_from_callback((uint64_t)byte_count, 65536, read, context, release);
 }

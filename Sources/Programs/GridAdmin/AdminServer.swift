@@ -11,6 +11,9 @@ package import GridRuntime
 ///     let server = try AdminServer(at: address)       // the port is taken, or an error says why not
 ///     try await server.run(for: node)                 // serves until the task is cancelled
 package final class AdminServer: Sendable {
+    /// Less than the time that a connection has for a response.
+    private static let longestWaitForBuffers = Duration.seconds(30)
+
     private let server: HTTPServer
     private let http3: HTTP3Access?
     private let policy: Locked<AccessPolicy>
@@ -59,9 +62,12 @@ package final class AdminServer: Sendable {
 
     /// Serves until the task is cancelled, and reports every answer to `observer`.
     ///
+    /// `onEviction` gets the host of a client that is disconnected for holding the most buffers, and their limit.
+    ///
     /// - Throws: ``SocketError`` when the system refuses a thread or a descriptor.
     package func run(
-        for node: AdministeredNode, observer: @escaping @Sendable (HTTPExchange) -> Void = { _ in }
+        for node: AdministeredNode, observer: @escaping @Sendable (HTTPExchange) -> Void = { _ in },
+        onEviction: @escaping @Sendable (_ host: String, _ limitInBytes: Int) -> Void = { _, _ in }
     ) async throws(SocketError) {
         let routes = Routes(
             node: node, source: metricSource(for: node), history: history, readiness: readiness,
@@ -78,7 +84,7 @@ package final class AdminServer: Sendable {
         let response: @Sendable (HTTPRequest) async -> HTTPResponse = { [clock] request in
             let begin = clock.monotonic
             let response = await TraceContext.$ofTask.withValue(request.trace) {
-                await routes.response(to: request)
+                await Self.affordableResponse(to: request, from: routes, at: node.driver)
             }
             report(request, response, clock.monotonic.elapsed(since: begin))
             return response
@@ -89,7 +95,8 @@ package final class AdminServer: Sendable {
             group.addTask {
                 await Self.problem { () async throws(SocketError) in
                     try await server.run(
-                        within: budget, refusal: refusal, onRefusal: onRefusal, response: response)
+                        within: budget, refusal: refusal, onRefusal: onRefusal, onEviction: onEviction,
+                        response: response)
                 }
             }
             if let http3 {
@@ -103,6 +110,24 @@ package final class AdminServer: Sendable {
             return await group.next() ?? nil
         }
         if let problem { throw problem }
+    }
+
+    /// Answers a request; a large value is dropped and read again while the node is short of buffers.
+    private static func affordableResponse(to request: HTTPRequest, from routes: Routes, at node: NodeDriver) async
+        -> HTTPResponse
+    {
+        let (buffers, deadline) = (node.bufferBudget.clients, SystemClock().monotonic + longestWaitForBuffers)
+        while SystemClock().monotonic < deadline, !Task.isCancelled {
+            let response = await routes.response(to: request)
+            guard response.body.count >= BufferHolding.largeByteCount, buffers.isShort, request.method == "GET",
+                Routes.pathsOfKeys.contains(where: request.path.hasPrefix)
+            else { return response }
+            _ = consume response
+            while buffers.isShort, SystemClock().monotonic < deadline,
+                await node.loops[0].sleep(for: ClientBuffers.retryInterval)
+            {}
+        }
+        return .text(.serviceUnavailable, "too many large responses in progress; try again")
     }
 
     private static func problem(of body: () async throws(SocketError) -> Void) async -> SocketError? {

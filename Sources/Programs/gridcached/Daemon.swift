@@ -236,7 +236,13 @@ struct Daemon {
         }
         let (log, ordered) = (log, ordered)
         do throws(SocketError) {
-            try await admin.run(for: administeredNode) { log.write(LogEvent($0)) }
+            try await admin.run(for: administeredNode) {
+                log.write(LogEvent($0))
+            } onEviction: { [eventLog = NodeEventLog(log)] host, limitInBytes in
+                let event = LogEvent(.warn, "http.backlog_overflow").with("remote", host)
+                    .with("limit_mb", limitInBytes >> 20).with("reason", LogEvent.reasonOfEviction)
+                eventLog.write(event, repeating: "backlog overflow")
+            }
         } catch {
             ordered.yield(.end(.failed(event: "http.failed", error)))
         }

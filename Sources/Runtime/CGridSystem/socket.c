@@ -81,6 +81,19 @@ int cgrid_socket_listen(const struct sockaddr *address, socklen_t address_byte_c
     return give_up(descriptor);
 }
 
+int cgrid_socket_pair(int *first, int *second) {
+    int ends[2];
+#ifdef SOCK_CLOEXEC
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends)) return -errno;
+#else
+    if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends)) return -errno;
+    for (int index = 0; index < 2; index++) (void)fcntl(ends[index], F_SETFD, FD_CLOEXEC);
+#endif
+    *first = ends[0];
+    *second = ends[1];
+    return 0;
+}
+
 int cgrid_socket_accept(int listener) {
     int descriptor;
     do {

@@ -12,7 +12,7 @@ import GridRuntime
 ///
 /// An inactivity timeout would not be enough: a client that sends one byte each second would hold its connection forever.
 ///
-/// At the connection limit libmicrohttpd stops accepting, and a probe would wait behind idle connections. So the connection that
+/// At the connection limit the server stops accepting, and a probe would wait behind idle connections. So the connection that
 /// has been idle longest is then closed early. That frees each place only once a second, too slowly for a client that keeps
 /// connecting without sending requests, so such a client is refused.
 final class ConnectionDeadlines: Sendable {
@@ -26,14 +26,16 @@ final class ConnectionDeadlines: Sendable {
         var deadlines: [Int32: Instant] = [:]
         /// Since when each connection that waits for a request, or for more of its body, has done so.
         var idleSince: [Int32: Instant] = [:]
-        /// The client's host for each connection that has not sent a request yet.
-        var unused: [Int32: String] = [:]
+        var hosts: [Int32: String] = [:]
+        /// The connections that have not sent a request yet.
+        var unused: Set<Int32> = []
         var cutCount: UInt64 = 0
 
         mutating func forget(_ descriptor: Int32) {
             deadlines[descriptor] = nil
             idleSince[descriptor] = nil
-            unused[descriptor] = nil
+            hosts[descriptor] = nil
+            unused.remove(descriptor)
         }
     }
 
@@ -51,10 +53,11 @@ final class ConnectionDeadlines: Sendable {
     func admit(_ descriptor: Int32, from host: String, at now: Instant) {
         let isAdmitted = state.withLock { state in
             let unusedCount = state.idleSince.count { other, since in
-                since + Self.minimumIdleTime <= now && state.unused[other] == host
+                since + Self.minimumIdleTime <= now && state.unused.contains(other) && state.hosts[other] == host
             }
             guard unusedCount < limits.maximumUnusedCountPerAddress else { return false }
-            state.unused[descriptor] = host
+            state.hosts[descriptor] = host
+            state.unused.insert(descriptor)
             return true
         }
         if isAdmitted {
@@ -69,7 +72,7 @@ final class ConnectionDeadlines: Sendable {
         state.withLock { state in
             state.deadlines[descriptor] = now + time
             state.idleSince[descriptor] = isIdle ? now : nil
-            if !isIdle { state.unused[descriptor] = nil }
+            if !isIdle { state.unused.remove(descriptor) }
         }
         makeRoom(at: now)
     }
@@ -87,7 +90,18 @@ final class ConnectionDeadlines: Sendable {
         state.withLock { $0.forget(descriptor) }
     }
 
-    /// How many connections were closed for missing their deadline.
+    /// Closes a connection before its deadline; returns its client's host, or `nil` if it is closed already.
+    func cut(_ descriptor: Int32) -> String? {
+        state.withLock { state in
+            guard let host = state.hosts[descriptor] else { return nil }
+            shutdown(descriptor, Int32(SHUT_RDWR))
+            state.forget(descriptor)
+            state.cutCount += 1
+            return host
+        }
+    }
+
+    /// How many connections were closed for missing their deadline, or for holding too much.
     var cutCount: UInt64 { state.withLock { $0.cutCount } }
 
     /// Closes the overdue connections periodically until the loop stops; call it on the loop's thread.

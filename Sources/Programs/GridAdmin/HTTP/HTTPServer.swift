@@ -1,4 +1,5 @@
 private import CMicroHTTPD
+private import GridCollections
 private import GridDeterminism
 package import GridIdentity
 package import GridRuntime
@@ -45,63 +46,120 @@ private import Synchronization
     ///   - budget: what large bodies count against.
     ///   - refusal: the response that rejects a request before its body is read, or `nil` to accept the request.
     ///   - onRefusal: called for each rejected request, including one that is too long.
+    ///   - onEviction: called with the host of a client that is disconnected for holding the most buffers, and with their limit.
     ///   - response: the response to an accepted request.
     /// - Throws: ``SocketError`` when the system refuses a thread or a descriptor.
     package func run(
         within budget: BufferBudget = BufferBudget(memoryLimitInBytes: 0),
         refusal: @escaping @Sendable (HTTPRequest) -> HTTPResponse? = { _ in nil },
         onRefusal: @escaping @Sendable (HTTPRequest, HTTPResponse) -> Void = { _, _ in },
+        onEviction: @escaping @Sendable (_ host: String, _ limitInBytes: Int) -> Void = { _, _ in },
         response: @escaping @Sendable (HTTPRequest) async -> HTTPResponse
     ) async throws(SocketError) {
         // The stream is bounded in practice, because each connection has at most one request waiting in it.
         let (receptions, incoming) = AsyncStream.makeStream(of: Reception.self)
-        // Periodic timers run on an event loop, because a task must not sleep repeatedly; see `EventLoop.sleep(for:)`.
-        let inspector = EventLoop(name: "grid-http-time")
+        // The relays run on an event loop. So do periodic timers, because a task must not sleep repeatedly; see `EventLoop.sleep(for:)`.
+        let inspector = EventLoop(name: "grid-http")
+        let library = HTTPLibrary(on: inspector)
+        let entrance = HTTPEntrance(listener, to: library, on: inspector, maximumCount: limits.maximumConnectionCount)
         let uploads = UploadTurns(on: inspector, within: budget)
-        let service = Service(
+        library.service = Service(
             limits: limits, deadlines: deadlines, uploads: uploads, refusal: refusal, onRefusal: onRefusal,
-            incoming: incoming)
+            incoming: incoming, wake: { library.wake() }
+        ) { [deadlines] descriptor in
+            ClientBuffers.Account(in: budget.clients) { limitInBytes in
+                if let host = deadlines.cut(descriptor) { onEviction(host, limitInBytes) }
+                library.wake()
+            }
+        }
         try inspector.start()
         defer { inspector.stop() }
-        let daemon = unsafe try start(service)
+        let failure = await inspector.perform { () throws(SocketError) in try entrance.open() }
+        if failure != nil { incoming.finish() }
         inspector.submit { [deadlines] in deadlines.enforce(on: inspector, every: Self.inspectionInterval) }
         await withDiscardingTaskGroup { group in
             for await reception in receptions {
                 group.addTask { [limits, deadlines] in
                     let answer = await response(reception.request)
                     guard let stream = answer.stream else { return reception.answer(answer) }
-                    let buffer = StreamBuffer()
+                    let (buffer, descriptor) = (StreamBuffer(), reception.descriptor)
                     reception.answer(answer, from: buffer) {
                         deadlines.grant(
                             limits.transferTimeout, to: $0, isIdle: false, at: SystemClock().monotonic)
                     }
-                    await Self.feed(buffer, from: stream, timedBy: inspector)
+                    await Self.feed(buffer, from: stream, timedBy: inspector) {
+                        if entrance.hasClientClosed(at: descriptor) { buffer.end() }
+                    }
                 }
             }
         }
         uploads.close()
-        unsafe MHD_stop_daemon(daemon)
-        unsafe Unmanaged.passUnretained(service).release()
+        _ = await inspector.perform { entrance.close() }
+        if let failure { throw failure }
     }
 
     /// Returns when the stream has ended, the client is gone, or the task is cancelled.
-    private static func feed(_ buffer: StreamBuffer, from stream: HTTPStream, timedBy loop: EventLoop) async {
+    ///
+    /// `checkClient` runs on the loop from time to time, and ends the buffer if the client has closed the connection.
+    private static func feed(
+        _ buffer: StreamBuffer, from stream: HTTPStream, timedBy loop: EventLoop,
+        checkClient: @escaping @Sendable () -> Void
+    ) async {
         await withTaskGroup { group in
             group.addTask { await stream.produce(buffer) }
             group.addTask {
-                while await loop.sleep(for: fillerInterval), buffer.keepAlive(with: stream.filler) {}
+                while await loop.sleep(for: fillerInterval), buffer.keepAlive(with: stream.filler) {
+                    loop.submit(checkClient)
+                }
             }
             await group.next()
             group.cancelAll()
         }
         buffer.end()
     }
+}
 
-    private func start(_ service: Service) throws(SocketError) -> OpaquePointer {
-        guard let descriptor = listener.takeDescriptor() else { throw .closed }
-        let context = unsafe Unmanaged.passRetained(service)
-        let daemon = unsafe cgrid_http_start(
-            descriptor, UInt32(limits.maximumConnectionCount), limits.headerByteCount,
+extension EventLoop {
+    /// Runs `job` on the loop, and returns its error.
+    fileprivate func perform(_ job: @escaping @Sendable () throws(SocketError) -> Void) async -> SocketError? {
+        await withCheckedContinuation { continuation in
+            let isTaken = submit {
+                do throws(SocketError) {
+                    try job()
+                    continuation.resume(returning: nil)
+                } catch {
+                    continuation.resume(returning: error)
+                }
+            }
+            if !isTaken { continuation.resume(returning: .loopStopped) }
+        }
+    }
+}
+
+/// Runs libmicrohttpd on an event loop, so that between two runs it is known what the library has done with its input.
+///
+/// It watches no descriptor: the relays own the other end of each, and wake it. Confined to the loop's thread, except for ``wake()``.
+@safe final class HTTPLibrary: @unchecked Sendable {
+    // `@unchecked Sendable`: `isDue` is atomic, and every other use happens on the loop's thread.
+
+    /// The entrance limits the connections. The library's own limit only leaves room for those that it has yet to clean up.
+    private static let connectionCount: UInt32 = 1_024
+
+    private let loop: EventLoop
+    /// Set before the start, and released at the stop.
+    fileprivate var service: Service?
+    private var daemon: OpaquePointer?
+    private var onRun: () -> Void = {}
+    private let isDue = Atomic(false)
+
+    fileprivate init(on loop: EventLoop) { self.loop = loop }
+
+    /// `onRun` is called after each run.
+    func start(onRun: @escaping () -> Void) throws(SocketError) {
+        guard let service else { throw .closed }
+        self.onRun = onRun
+        unsafe daemon = cgrid_http_start(
+            Self.connectionCount, service.limits.headerByteCount,
             { context, target, connection in unsafe Service.from(context).begin(target, connection) },
             { context, connection, _, method, _, bytes, byteCount, reception in
                 unsafe Service.from(context).receive(
@@ -112,12 +170,41 @@ private import Synchronization
             },
             { context, connection, _, notification in
                 unsafe Service.from(context).notice(notification, of: connection)
-            }, context.toOpaque())
-        guard let daemon = unsafe daemon else {
-            unsafe context.release()
-            throw .descriptorLimitReached
-        }
-        return unsafe daemon
+            }, Unmanaged.passUnretained(service).toOpaque())
+        if unsafe daemon == nil { throw .descriptorLimitReached }
+    }
+
+    /// Takes over a connected socket.
+    func add(_ descriptor: Int32, from host: String) {
+        guard let daemon = unsafe daemon else { preconditionFailure("the library is not running") }
+        service?.deadlines.admit(descriptor, from: host, at: SystemClock().monotonic)
+        if unsafe cgrid_http_add(daemon, descriptor) == 0 { service?.deadlines.remove(descriptor) }
+        wake()
+    }
+
+    /// Whether a connection has no complete request, neither in progress nor unread.
+    func isIdle(_ descriptor: Int32) -> Bool {
+        service?.isBusy(descriptor) != true && cgrid_http_has_input(descriptor) == 0
+    }
+
+    /// Schedules a run; from any thread.
+    func wake() {
+        guard !isDue.exchange(true, ordering: .acquiringAndReleasing) else { return }
+        if loop.isCurrent { loop.runAtIterationEnd(run) } else { loop.submit { self.run() } }
+    }
+
+    /// Sends the responses that are ready, and closes all connections.
+    func stop() {
+        run()
+        if let daemon = unsafe daemon.take() { unsafe MHD_stop_daemon(daemon) }
+        service = nil
+    }
+
+    private func run() {
+        _ = isDue.exchange(false, ordering: .acquiringAndReleasing)
+        guard let daemon = unsafe daemon else { return }
+        if unsafe cgrid_http_run(daemon) != 0 { wake() }
+        onRun()
     }
 }
 
@@ -126,20 +213,26 @@ private final class Service: Sendable {
     /// An upload makes progress with each such amount, so that sending single bytes does not keep a connection open.
     private static var progressByteCount: Int { BufferBudget.smallByteCount }
 
-    private let limits: HTTPLimits
-    private let deadlines: ConnectionDeadlines
+    let limits: HTTPLimits
+    let deadlines: ConnectionDeadlines
     private let uploads: UploadTurns
     private let refusal: @Sendable (HTTPRequest) -> HTTPResponse?
     private let onRefusal: @Sendable (HTTPRequest, HTTPResponse) -> Void
     private let incoming: AsyncStream<Reception>.Continuation
+    private let makeAccount: @Sendable (_ descriptor: Int32) -> ClientBuffers.Account
+    private let wake: @Sendable () -> Void
     private let heldByteCount = Atomic<Int>(0)
+    /// The connections whose request is complete, or whose upload is suspended.
+    private let busy = Locked<Set<Int32>>([])
 
     init(
         limits: HTTPLimits, deadlines: ConnectionDeadlines, uploads: UploadTurns,
         refusal: @escaping @Sendable (HTTPRequest) -> HTTPResponse?,
         onRefusal: @escaping @Sendable (HTTPRequest, HTTPResponse) -> Void,
-        incoming: AsyncStream<Reception>.Continuation
+        incoming: AsyncStream<Reception>.Continuation, wake: @escaping @Sendable () -> Void,
+        makeAccount: @escaping @Sendable (Int32) -> ClientBuffers.Account
     ) {
+        (self.wake, self.makeAccount) = (wake, makeAccount)
         self.limits = limits
         self.deadlines = deadlines
         self.uploads = uploads
@@ -153,21 +246,23 @@ private final class Service: Sendable {
         return unsafe Unmanaged<Service>.fromOpaque(context).takeUnretainedValue()
     }
 
+    func isBusy(_ descriptor: Int32) -> Bool { busy.withLock { $0.contains(descriptor) } }
+
+    private func setBusy(_ isBusy: Bool, _ descriptor: Int32) {
+        busy.withLock { if isBusy { $0.insert(descriptor) } else { $0.remove(descriptor) } }
+    }
+
     /// Called when a connection has been opened or is about to be closed.
     func notice(_ notification: MHD_ConnectionNotificationCode, of connection: OpaquePointer?) {
-        let descriptor = unsafe cgrid_http_descriptor(connection)
-        if notification == .CONNECTION_NOTIFY_STARTED {
-            let host = SocketAddress(remoteEndOf: descriptor)?.nodeAddress?.host ?? ""
-            deadlines.admit(descriptor, from: host, at: SystemClock().monotonic)
-        } else {
-            deadlines.remove(descriptor)
-        }
+        guard notification != .CONNECTION_NOTIFY_STARTED else { return }
+        deadlines.remove(unsafe cgrid_http_descriptor(connection))
     }
 
     /// Called when the request line has arrived; returns the retained `Reception` for the request.
     func begin(_ target: UnsafePointer<CChar>?, _ connection: OpaquePointer?) -> UnsafeMutableRawPointer? {
         guard let target = unsafe target, let connection = unsafe connection else { return nil }
-        let reception = unsafe Reception(target: String(cString: target), on: connection)
+        let account = makeAccount(unsafe cgrid_http_descriptor(connection))
+        let reception = unsafe Reception(target: String(cString: target), on: connection, account, wake: wake)
         return unsafe Unmanaged.passRetained(reception).toOpaque()
     }
 
@@ -182,12 +277,13 @@ private final class Service: Sendable {
         let descriptor = unsafe cgrid_http_descriptor(connection)
         if unsafe byteCount.pointee > 0 {
             let part = unsafe UnsafeRawBufferPointer(start: bytes, count: byteCount.pointee)
-            let isSuspended = queuesUpload(of: reception, beforePartOf: part.count)
+            let isSuspended = queuesUpload(of: reception, beforePartOf: part.count) || lacksRoom(for: reception)
             let newByteCount = reception.request.body.count % Self.progressByteCount + part.count
             if newByteCount >= Self.progressByteCount, reception.mayUpload {
                 deadlines.noteUpload(on: descriptor, isSuspended: isSuspended, at: SystemClock().monotonic)
             }
             // The library keeps a part that is not taken, and offers it again when the upload is resumed.
+            setBusy(isSuspended, descriptor)
             if isSuspended { return .YES }
             unsafe byteCount.pointee = 0
             unsafe hold(part, for: reception)
@@ -207,12 +303,14 @@ private final class Service: Sendable {
             reception.refusal = refusal(request) ?? limits.refusal(of: request)
             if reception.refusal == nil { return .YES }
         }
+        setBusy(true, descriptor)
         if let refusal = reception.refusal {
             onRefusal(reception.request, refusal)
             return reception.queue(refusal)
         }
         if let upload = reception.upload {
             uploads.noteProgress(of: upload, byteCount: reception.request.body.count, isComplete: true)
+            reception.recordBody(isServed: true)
         }
         reception.suspend()
         if case .terminated = incoming.yield(reception) {
@@ -249,6 +347,19 @@ private final class Service: Sendable {
         return true
     }
 
+    /// Suspends a large upload while the requests of other clients leave no room for it; returns whether it has.
+    private func lacksRoom(for reception: Reception) -> Bool {
+        guard let upload = reception.upload, reception.refusal == nil else { return false }
+        let byteCount = reception.request.body.count
+        reception.recordBody(isServed: false)
+        guard byteCount >= BufferHolding.largeByteCount,
+            !reception.account.admitsInput(missingByteCount: max(0, upload.announcedByteCount - byteCount))
+        else { return false }
+        reception.recordBody(isServed: true)
+        uploads.awaitRoom(for: upload, suspend: reception.suspend) { reception.resume() }
+        return true
+    }
+
     private func refuse(_ reception: Reception, _ response: HTTPResponse) {
         heldByteCount.wrappingSubtract(reception.dropBody(), ordering: .relaxed)
         reception.refusal = response
@@ -263,6 +374,7 @@ private final class Service: Sendable {
         let reception = unsafe Unmanaged<Reception>.fromOpaque(pointer).takeRetainedValue()
         heldByteCount.wrappingSubtract(reception.dropBody(), ordering: .relaxed)
         if let upload = reception.upload { uploads.end(upload) }
+        setBusy(false, reception.descriptor)
         grant(limits.idleTimeout, to: unsafe cgrid_http_descriptor(connection), isIdle: true)
     }
 
@@ -288,11 +400,18 @@ private final class Service: Sendable {
     var endsConnection = false
     /// The upload's place in the queue for reading; set only for a large body.
     var upload: UploadTurns.Upload?
+    /// Where a large body of the request or the response is counted.
+    let account: ClientBuffers.Account
+    private var isRecorded = false
+    /// The body of a large response, which the library reads piece by piece.
+    private var largeBody: [UInt8] = []
     private var stream: (buffer: StreamBuffer, onProgress: @Sendable (Int32) -> Void)?
     private let target: String
+    private let wake: @Sendable () -> Void
     private let connection: OpaquePointer
 
-    init(target: String, on connection: OpaquePointer) {
+    init(target: String, on connection: OpaquePointer, _ account: ClientBuffers.Account, wake: @escaping @Sendable () -> Void) {
+        (self.account, self.wake) = (account, wake)
         self.target = target
         unsafe self.connection = connection
         request = HTTPRequest("", target)
@@ -324,8 +443,20 @@ private final class Service: Sendable {
         unsafe request.body.append(contentsOf: part)
     }
 
+    var descriptor: Int32 { unsafe cgrid_http_descriptor(connection) }
+
+    func recordBody(isServed: Bool) {
+        record(BufferHolding(input: request.body.count, moved: request.body.count, isServed: isServed))
+    }
+
+    private func record(_ holding: BufferHolding) {
+        isRecorded = true
+        account.record(holding)
+    }
+
     /// Frees the body and returns its length.
     func dropBody() -> Int {
+        if exchange(&isRecorded, with: false) { account.clear() }
         defer { request.body = [] }
         return request.body.count
     }
@@ -333,7 +464,10 @@ private final class Service: Sendable {
     /// Has the library leave the connection alone until ``resume()`` or ``answer(_:)``.
     func suspend() { unsafe MHD_suspend_connection(connection) }
 
-    func resume() { unsafe MHD_resume_connection(connection) }
+    func resume() {
+        unsafe MHD_resume_connection(connection)
+        wake()
+    }
 
     /// Responds to the request of a suspended connection; from any thread, once.
     func answer(_ response: HTTPResponse) {
@@ -348,6 +482,7 @@ private final class Service: Sendable {
         stream = (buffer, onProgress)
         let context = unsafe Unmanaged.passRetained(self)
         let message = unsafe cgrid_http_stream(
+            -1,
             { context, _, room, byteCount in
                 unsafe Reception.from(context: context).takeUnretainedValue()
                     .read(into: UnsafeMutableRawBufferPointer(start: room, count: byteCount))
@@ -382,10 +517,34 @@ private final class Service: Sendable {
 
     /// Queues the response for sending; returns `.NO`, which closes the connection, if memory runs out.
     func queue(_ response: HTTPResponse) -> MHD_Result {
+        guard response.body.count < BufferHolding.largeByteCount else { return queueLarge(response) }
         let message = unsafe response.body.withUnsafeBytes { bytes in
             unsafe cgrid_http_response(bytes.baseAddress, bytes.count)
         }
         return unsafe queue(response, as: message)
+    }
+
+    /// Queues a response without copying its body, and counts the body until it is sent.
+    private func queueLarge(_ response: HTTPResponse) -> MHD_Result {
+        largeBody = response.body
+        record(BufferHolding(output: largeBody.count, moved: request.body.count))
+        let context = unsafe Unmanaged.passRetained(self)
+        let message = unsafe cgrid_http_stream(
+            Int64(largeBody.count),
+            { context, offset, room, byteCount in
+                unsafe Reception.from(context: context).takeUnretainedValue()
+                    .readBody(from: Int(offset), into: UnsafeMutableRawBufferPointer(start: room, count: byteCount))
+            }, { context in unsafe Reception.from(context: context).release() }, context.toOpaque())
+        if unsafe message == nil { unsafe context.release() }
+        return unsafe queue(response, as: message)
+    }
+
+    /// On the thread of the server; returns how many bytes were written.
+    private func readBody(from offset: Int, into room: UnsafeMutableRawBufferPointer) -> Int {
+        record(BufferHolding(output: largeBody.count, moved: request.body.count + offset))
+        let part = largeBody[offset...].prefix(room.count)
+        unsafe part.withUnsafeBytes { unsafe room.copyMemory(from: $0) }
+        return part.count
     }
 
     private func queue(_ response: HTTPResponse, as message: OpaquePointer?) -> MHD_Result {

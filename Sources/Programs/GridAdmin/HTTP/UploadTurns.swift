@@ -39,17 +39,31 @@ final class UploadTurns: @unchecked Sendable {
     func awaitTurn(
         for upload: Upload, byteCount: Int, suspend: () -> Void, resume: @escaping @Sendable () -> Void
     ) {
+        let resume = hold(upload, suspend: suspend, resume: resume)
+        loop.submit { [self] in
+            upload.claim.onTurn = resume
+            turns.awaitTurn(upload.claim, upload.usage(byteCount: byteCount, isComplete: false))
+        }
+    }
+
+    /// Suspends an upload for which the node has no room, and resumes it when it should ask again.
+    func awaitRoom(for upload: Upload, suspend: () -> Void, resume: @escaping @Sendable () -> Void) {
+        let resume = hold(upload, suspend: suspend, resume: resume)
+        _ = loop.schedule(after: ClientBuffers.retryInterval) { _ in resume() }
+    }
+
+    /// Suspends an upload unless the server is stopping; returns what resumes it, if ``close()`` has not.
+    private func hold(_ upload: Upload, suspend: () -> Void, resume: @escaping @Sendable () -> Void)
+        -> @Sendable () -> Void
+    {
         let id = ObjectIdentifier(upload)
         waiting.withLock { waiting in
             guard waiting != nil else { return }
             suspend()
             waiting?[id] = resume
         }
-        loop.submit { [self] in
-            // Within the lock, so that the server does not stop between the removal and the call.
-            upload.claim.onTurn = { [self] in waiting.withLock { $0?.removeValue(forKey: id)?() } }
-            turns.awaitTurn(upload.claim, upload.usage(byteCount: byteCount, isComplete: false))
-        }
+        // Within the lock, so that the server does not stop between the removal and the call.
+        return { [self] in waiting.withLock { $0?.removeValue(forKey: id)?() } }
     }
 
     func noteProgress(of upload: Upload, byteCount: Int, isComplete: Bool) {

@@ -81,6 +81,11 @@ int cgrid_local_socket_listen(const char *path, int mode, int backlog);
 // Removes the file of such a socket.
 void cgrid_local_socket_remove(const char *path);
 
+// Makes two connected Unix sockets that are close-on-exec; returns 0, or an errno value made negative.
+//
+// A shim because SOCK_CLOEXEC exists on Linux only, and because of cgrid_stream_socket_type.
+int cgrid_socket_pair(int *first, int *second);
+
 // Takes the next connection that waits at a listening socket; returns its descriptor, or an errno value made negative.
 //
 // The descriptor is close-on-exec. Connections that broke while they waited are skipped. The listening socket must be

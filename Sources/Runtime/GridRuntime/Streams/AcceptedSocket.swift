@@ -1,3 +1,4 @@
+private import CGridSystem
 package import GridIdentity
 internal import GridTLS
 
@@ -23,5 +24,15 @@ package final class AcceptedSocket: Sendable {
         self.place = place
         self.descriptor = OwnedDescriptor(owning: descriptor)
         self.remoteAddress = remoteAddress
+    }
+
+    /// Makes a connection within the process; the caller owns the descriptor of its other end.
+    package static func makePair() throws(SocketError) -> (socket: AcceptedSocket, otherEnd: Int32) {
+        var (first, second) = (Int32(-1), Int32(-1))
+        // Safe because the call only writes the two numbers.
+        if let code = SystemErrorCode(returned: unsafe cgrid_socket_pair(&first, &second)) {
+            throw SocketError(code)
+        }
+        return (AcceptedSocket(owning: first, remoteAddress: nil), second)
     }
 }

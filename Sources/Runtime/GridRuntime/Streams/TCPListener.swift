@@ -35,6 +35,11 @@ package import GridIdentity
     /// Set it before the start.
     package var onRefusal: ((SocketError) -> Void)?
 
+    /// Whether new connections are left in the kernel's backlog; set it on the loop.
+    package var isPaused = false {
+        didSet { if isPaused != oldValue, polledDescriptor != nil { watch() } }
+    }
+
     private let descriptor: OwnedDescriptor
     /// The file of a Unix socket, until it is removed.
     private var path: String?
@@ -104,11 +109,6 @@ package import GridIdentity
         }
     }
 
-    /// Hands the claimed port to another library, which accepts the connections and closes the descriptor.
-    ///
-    /// - Returns: `nil` when the listener was started or closed before; it is of no more use afterwards.
-    package func takeDescriptor() -> Int32? { descriptor.take() }
-
     /// Frees the port and forgets the callbacks; connections that were accepted are not affected.
     package func close() {
         loop?.assertCurrent()
@@ -132,7 +132,7 @@ package import GridIdentity
     /// libuv could accept them itself, but it silently closes those for which no descriptor is left.
     @discardableResult
     private func watch() -> SystemErrorCode? {
-        let status = unsafe uv_poll_start(poll, Int32(UV_READABLE.rawValue)) { handle, _, _ in
+        let status = unsafe uv_poll_start(poll, isPaused ? 0 : Int32(UV_READABLE.rawValue)) { handle, _, _ in
             // If the poll itself failed, `accept` returns the error.
             unsafe Handle.owner(of: handle)?.acceptWaiting()
         }
@@ -142,8 +142,8 @@ package import GridIdentity
     /// Takes the connections that wait in the kernel.
     private func acceptWaiting() {
         for _ in 0..<Self.maximumAcceptedCountPerTurn {
-            // A callback may have closed the listener.
-            guard let polledDescriptor else { return }
+            // A callback may have closed or paused the listener.
+            guard let polledDescriptor, !isPaused else { return }
             let accepted = cgrid_socket_accept(polledDescriptor)
             if let code = SystemErrorCode(returned: accepted) {
                 guard code != .wouldBlock else { return }
