@@ -2,8 +2,9 @@
 package struct ClientMemory: Hashable, Sendable {
     /// What the process needs beside 1.1 times its memory limit.
     private static let programByteCount = 48 << 20
+    /// How many copies of large values a node holds while clients and peers transfer them.
+    private static let transitValueCount = 8
 
-    private let valueByteCount: Int
     private let containerByteCount: Int?
     /// `resp.max_backlog_mb`, if the operator has set it.
     private let chosenBacklogByteCount: Int?
@@ -12,15 +13,20 @@ package struct ClientMemory: Hashable, Sendable {
 
     package init(_ configuration: SidecarConfiguration) {
         let valueByteCount = configuration.storage.maximumValueByteCount
-        self.valueByteCount = valueByteCount
         containerByteCount = configuration.containerByteCount
         let isChosen = configuration.origin(of: "resp.max_backlog_mb") != .standard
         chosenBacklogByteCount = isChosen ? configuration.resp.maximumBacklogInMebibytes << 20 : nil
         let limit = configuration.storage.memoryLimitInBytes
-        // A message is in memory up to three times.
+        // A message is in memory up to three times, and two threads may each have one.
         messageByteCount = containerByteCount.map {
-            max(($0 - limit - limit / 10 - Self.programByteCount) / 3, valueByteCount + 1 << 20)
+            max(($0 - limit - limit / 10 - Self.programByteCount) / 6, valueByteCount + 1 << 20)
         }
+    }
+
+    /// The memory limit that leaves room in a container for values in transit: between a quarter and half of it.
+    static func memoryLimit(inContainerOf byteCount: Int, valueByteCount: Int) -> Int {
+        let rest = byteCount - programByteCount - transitValueCount * valueByteCount
+        return min(max(rest / 11 * 10, byteCount / 4), byteCount / 2)
     }
 
     /// The limit on the large requests that are in transit together.
@@ -39,9 +45,9 @@ package struct ClientMemory: Hashable, Sendable {
 
     /// What clients may hold at a full node.
     private func reservedByteCount(memoryLimitInBytes: Int) -> Int {
-        let wanted = max(memoryLimitInBytes / 16 + 8 << 20, Self.withHeadroom(valueByteCount))
+        let wanted = memoryLimitInBytes / 20 + 6 << 20
         guard let containerByteCount else { return wanted }
-        return min(wanted, max((containerByteCount - memoryLimitInBytes) / 4, 8 << 20))
+        return min(wanted, max((containerByteCount - memoryLimitInBytes) / 4, 6 << 20))
     }
 
     /// A limit under which one client can hold `byteCount` bytes for good.

@@ -1,13 +1,14 @@
 private import GridStore
 
 extension SidecarConfiguration {
-    /// Lowers the default memory limit to half of the container's, but not below what the largest value needs.
+    /// Lowers the default memory limit to what fits into the container, but not below what the largest value needs.
     mutating func fitMemory(toContainerOf byteCount: Int) {
         guard origin(of: "storage.max_memory_mb") == .standard else { return }
         let standard = storage.memoryLimitInMebibytes
         let shardCount = origin(of: "storage.shard_count") == .standard ? 1 : storage.shardCount
         let largest = storage.maximumValueByteCount
-        let fitting = (min(max(1, byteCount >> 21), standard)...standard).first { mebibytes in
+        let limit = ClientMemory.memoryLimit(inContainerOf: byteCount, valueByteCount: largest)
+        let fitting = (min(max(1, limit >> 20), standard)...standard).first { mebibytes in
             StoreConfiguration.holds(
                 valueByteCount: largest, memoryLimitInBytes: mebibytes << 20, shardCount: shardCount)
         }

@@ -450,6 +450,8 @@ private final class Service: Sendable {
     }
 
     private func record(_ holding: BufferHolding) {
+        var holding = holding
+        holding.messageByteCount = holding.byteCount
         isRecorded = true
         account.record(holding)
     }

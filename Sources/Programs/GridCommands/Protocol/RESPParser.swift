@@ -79,12 +79,25 @@ package struct RESPParser: Sendable {
         request.buffer.append(copying: bytes)
     }
 
+    /// Allocates the rest of a request of which a megabyte has arrived, because growing would hold its bytes twice.
+    ///
+    /// The pages are not resident before the bytes arrive.
+    mutating func reserveRequest() {
+        let count = request.buffer.count
+        guard count >= 1 << 20, count + missingByteCount > request.buffer.capacity,
+            request.buffer.capacity < limits.maximumRequestByteCount
+        else { return }
+        // The spare room takes what is read beyond the end of the request.
+        let wanted = min(count + missingByteCount, limits.maximumRequestByteCount) + 1 << 19
+        request.buffer.reserveCapacity(max(wanted, 2 * count))
+    }
+
     /// Gives back the room that a long request has left in the buffer.
     mutating func releaseMemory(above byteCount: Int) {
         guard request.buffer.capacity > byteCount else { return }
         discardReleased()
         // An array that has just grown has a little more than twice its count.
-        guard request.buffer.capacity > 3 * request.buffer.count else { return }
+        guard request.buffer.capacity > 3 * (request.buffer.count + missingByteCount) else { return }
         let buffer = request.buffer
         request.buffer = [UInt8](copying: buffer.span)
     }

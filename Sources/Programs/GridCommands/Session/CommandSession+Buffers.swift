@@ -40,6 +40,9 @@ extension CommandSession {
         }
     }
 
+    /// Makes room for the rest of a large request.
+    package mutating func reserveRequest() { parser.reserveRequest() }
+
     /// Shrinks each buffer that has room for more than `byteCount` bytes and is mostly empty.
     package mutating func releaseMemory(above byteCount: Int) {
         parser.releaseMemory(above: byteCount)

@@ -70,6 +70,7 @@ package struct CommandSession: ~Copyable {
             limits: client.user == nil ? .beforeAuthentication : configuration.limits,
             dialect: configuration.dialect)
         directByteCount = plainByteCount
+        pipeline.maximumReplyByteCount = configuration.maximumReplyByteCount
     }
 
     /// The number of the connection.

@@ -93,6 +93,8 @@ struct Pipeline: Sendable {
         }
     }
     private var byteLimit = Self.maximumByteCount
+    /// The most bytes of values that one command may be answered with.
+    var maximumReplyByteCount = Int.max
     private var stepLimit = Self.maximumStepCount
     /// The bytes of the requests, both here and in flight, and of the answers that have arrived.
     private var heldByteCount = 0
@@ -256,6 +258,7 @@ struct Pipeline: Sendable {
 
     @inline(__always)
     private mutating func settle(_ index: Int, _ answer: consuming CacheAnswer, byteCount: Int) {
+        if _slowPath(heldByteCount > maximumReplyByteCount), refusesValue(at: index) { return }
         heldByteCount += byteCount
         steps[index].byteCount = byteCount
         answers[index] = consume answer
@@ -263,6 +266,19 @@ struct Pipeline: Sendable {
             return finish(index)
         }
         (steps[index].state, answers[index], isClosed) = (.declined, .missing, true)
+    }
+
+    /// Fails a read, instead of keeping its value, if its command's reply is too long already; returns whether it has.
+    @inline(never)
+    private mutating func refusesValue(at index: Int) -> Bool {
+        let byteCount = steps[firstStep...].reduce(0) { $0 + $1.byteCount }
+        // The values of other commands take up to twice the pipeline's limit.
+        guard !steps[index].isUpdate, byteCount - 2 * Self.maximumByteCount > maximumReplyByteCount else {
+            return false
+        }
+        answers[index] = .failed(.valueTooLarge(byteCount: byteCount, maximum: maximumReplyByteCount))
+        finish(index)
+        return true
     }
 
     /// Lets later requests for the key of a step begin.

@@ -285,7 +285,7 @@ extension Setting {
         Setting(
             "storage.max_memory_mb", \.storage.memoryLimitInMebibytes,
             .mebibytes(in: memoryLimitsInMebibytes),
-            derivedDefault: "<1024, or half of the cgroup's memory limit if that is less>",
+            derivedDefault: "<1024, or at most half of the cgroup's memory limit if that is less>",
             "Memory limit for entries, their index and replication queues; entries are evicted to stay "
                 + "within it."),
         Setting(

@@ -7,21 +7,23 @@ final class ClientAccount {
     /// Pushes are sent at once when so many bytes are queued, so that only what the client has not taken counts as backlog.
     private static let flushedByteCount = 32 << 10
 
-    /// Whether the connection has to be closed.
-    private(set) var isEvicted = false
+    /// The limit that was exceeded, once the connection has to be closed.
+    private(set) var exceededByteCount: Int?
 
     private let stream: TCPStream
+    private let maximumMessageByteCount: Int
     private let account: ClientBuffers.Account
     /// What the session holds.
     private var session = BufferHolding()
-    /// Whether the stream holds pushes, whose source cannot be slowed down.
-    private var hasPushes = false
+    /// Whether the stream's output has grown while the client was not reading.
+    private var isOutputBacklog = false
     private var isRecorded = false
     /// What the stream holds.
     @safe @exclusivity(unchecked) private var share = BufferBudget.Share()
 
     /// `onEvicted` is called on any thread.
-    init(of stream: TCPStream, in buffers: ClientBuffers, onEvicted: @escaping @Sendable (Int) -> Void) {
+    init(of stream: TCPStream, in buffers: ClientBuffers, maximumMessageByteCount: Int, onEvicted: @escaping @Sendable (Int) -> Void) {
+        self.maximumMessageByteCount = maximumMessageByteCount
         self.stream = stream
         account = ClientBuffers.Account(in: buffers, onEvicted: onEvicted)
     }
@@ -33,16 +35,17 @@ final class ClientAccount {
         var holding = self.session
         share.set(stream.heldByteCount, in: stream.loop.ration.budget)
         let unreadByteCount = share.byteCount
-        if unreadByteCount == 0 { hasPushes = false }
+        if unreadByteCount == 0 { isOutputBacklog = false }
+        holding.messageByteCount = max(holding.inputByteCount, min(stream.sendingByteCount, maximumMessageByteCount))
         holding.movedByteCount += stream.dequeuedByteCount
-        if hasPushes {
+        if isOutputBacklog {
             holding.backlogByteCount += unreadByteCount
         } else {
             holding.outputByteCount += unreadByteCount
         }
         guard holding.byteCount >= BufferBudget.smallByteCount else { return clear() }
         isRecorded = true
-        if !account.record(holding) { isEvicted = true }
+        exceededByteCount = account.record(holding) ?? exceededByteCount
     }
 
     /// Notes that the stream's output may have grown or shrunk.
@@ -55,7 +58,12 @@ final class ClientAccount {
     func notePush() {
         guard stream.queuedByteCount >= Self.flushedByteCount else { return }
         stream.flush()
-        hasPushes = true
+        noteOutputAhead()
+    }
+
+    /// Counts the output as backlog until the client has read all of it.
+    func noteOutputAhead() {
+        isOutputBacklog = true
         record()
     }
 

@@ -86,8 +86,9 @@ final class ClientBacklog {
         stalledSinceByteCount = start
         // Replies that are shorter than their requests save memory, and a client that only writes may never read them.
         let isAffordable =
-            stream.loop.ration.budget?.isHalfUsed != true
-            || stream.queuedByteCount < receivedByteCount - start
+            stream.loop.ration.budget.map {
+                !$0.isHalfUsed || stream.queuedByteCount < receivedByteCount - start && !$0.clients.isCrowded
+            } ?? true
         let verdict = policy.judge(
             sentByteCount: stream.dequeuedByteCount, backlogByteCount: measure(waitingByteCount),
             isAffordable: isAffordable, at: stream.loop.now)
@@ -95,7 +96,9 @@ final class ClientBacklog {
         isStalled = exchange(&judgedByteCount, with: stream.dequeuedByteCount) == stream.dequeuedByteCount
         switch verdict {
         case .wait: schedule(after: Self.period)
-        case .runAhead: allowedByteCount = stream.queuedByteCount + Self.stepByteCount
+        case .runAhead:
+            allowedByteCount = stream.queuedByteCount + Self.stepByteCount
+            account.noteOutputAhead()
         case .close: reportOverflow()
         }
         return verdict

@@ -141,7 +141,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         transitByteCount = configuration.session.limits.maximumKeptBulkByteCount + 1 << 20
         maximumReplyByteCount = configuration.session.maximumReplyByteCount
         let reference = Reference()
-        account = ClientAccount(of: stream, in: budget.clients) { [loop = plane.loop] limitInBytes in
+        account = ClientAccount(of: stream, in: budget.clients, maximumMessageByteCount: transitByteCount) { [loop = plane.loop] limitInBytes in
             loop.submit { reference.connection?.evict(limitInBytes: limitInBytes) }
         }
         backlog = ClientBacklog(
@@ -586,8 +586,6 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     /// Sends the client a pushed message, which `push` writes to the session.
     private func deliver(_ push: (inout CommandSession) -> Void = { _ in }) {
         guard !isClosed else { return }
-        // An evicted client gets nothing more, and its eviction is already in the loop's queue.
-        guard !account.isEvicted else { return }
         push(&session)
         guard backlog.admitsMessage() else { return cutOff() }
         if !isAdvancing, !isAnnouncing { deliverOutput() }
@@ -596,6 +594,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             isCharged = true
             adjustReading()
         }
+        // The job that evicts the client may be queued behind thousands of pushes to others.
+        if !isAdvancing, let limitInBytes = account.exceededByteCount { evict(limitInBytes: limitInBytes) }
     }
 
     private func administer(_ request: AdministrativeRequest) {
@@ -676,7 +676,10 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         // A blocking client reads only after it has written its whole pipeline.
         let wantsInput = isAdmitted || isAwaitingDrain && backlog.isStalled
         isAwaitingRoom = wantsInput && !hasRoom(forMoreOf: holding, activity)
-        guard isAwaitingRoom else { return wantsInput }
+        guard isAwaitingRoom else {
+            if wantsInput, activity == .needsInput { session.reserveRequest() }
+            return wantsInput
+        }
         holding.isServed = !isAwaitingDrain
         account.record(holding)
         roster.resumeAll(after: ClientBuffers.retryInterval)

@@ -1,4 +1,4 @@
-/// What one client holds in buffers, as its connection reports it to the ``BufferLedger``; no byte is in two of the counts.
+/// What one client holds in buffers, as its connection reports it to the ``BufferLedger``.
 package struct BufferHolding: Hashable, Sendable {
     /// Smaller requests and replies never wait for the ledger; the ``BufferBudget`` alone slows their clients down.
     package static var largeByteCount: Int { 64 << 10 }
@@ -9,6 +9,8 @@ package struct BufferHolding: Hashable, Sendable {
     package var outputByteCount: Int
     /// What the client can pile up although the node slows it down.
     package var backlogByteCount: Int
+    /// The size of the request or reply that is being transferred, which is a part of the counts above.
+    package var messageByteCount = 0
     /// How many bytes the client has sent and read in all.
     package var movedByteCount: Int
     /// Whether the client is waiting for the node, so that a lack of progress is not its fault.

@@ -73,6 +73,8 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
 
     package init(_ limits: BufferLimits) { self.limits = limits }
 
+    package var backlogByteCount: Int { sums.backlog }
+
     /// Whether reads of large values have to wait.
     package var isShort: Bool { sums.output > 0 && sums.output + sums.backlog > limits.byteCount }
 
@@ -133,11 +135,13 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
 
     /// Returns the next client to disconnect, if any; its bytes no longer count.
     package mutating func evict() -> Client? {
-        let isOver = sums.backlog > limits.byteCount
-        guard isOver || isCrowded && crowdedCount >= Self.crowdedReviewCount,
-            let (client, entry) = entries.max(by: { $0.value.sums.backlog < $1.value.sums.backlog }),
-            isOver || entry.isStalled
+        let isOverdue = isCrowded && crowdedCount >= Self.crowdedReviewCount
+        guard sums.backlog > limits.byteCount || isOverdue,
+            let (client, entry) = entries.max(by: { $0.value.sums.backlog < $1.value.sums.backlog })
         else { return nil }
+        // One value may be larger than the limit, and must still reach a client that reads.
+        let tolerated = max(limits.byteCount, entry.holding.messageByteCount / 4 * 5)
+        guard sums.backlog > tolerated || isOverdue && entry.isStalled else { return nil }
         leaveLine(client)
         change(client) { $0.isEvicted = true }
         return client

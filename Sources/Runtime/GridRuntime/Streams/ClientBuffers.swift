@@ -16,12 +16,12 @@ package final class ClientBuffers: Sendable {
             self.onEvicted = onEvicted
         }
 
-        /// Replaces what the connection holds; returns `false` if it has been evicted.
+        /// Replaces what the connection holds; if it has been evicted, returns the limit that was exceeded.
         @discardableResult
-        package func record(_ holding: BufferHolding) -> Bool {
+        package func record(_ holding: BufferHolding) -> Int? {
             buffers.change { ledger in
                 ledger.record(holding, of: self)
-                return !ledger.isEvicted(self)
+                return ledger.isEvicted(self) ? ledger.limits.byteCount : nil
             }
         }
 
@@ -45,11 +45,15 @@ package final class ClientBuffers: Sendable {
         var observers: [@Sendable (Bool) -> Void] = []
         var isReviewDue = false
         var isReliefDue = false
-        var hasEvicted = false
+        /// The largest backlog since the heap was last trimmed.
+        var peakByteCount = 0
     }
 
     /// How soon a connection that has to wait asks again.
     package static let retryInterval = Duration.milliseconds(10)
+
+    /// The heap is trimmed when the backlog has shrunk by this much, because another thread cannot reuse what one has freed.
+    private static let trimmedByteCount = 1 << 20
 
     private let state = Locked(State())
     private let shortage = Atomic(false)
@@ -87,15 +91,16 @@ package final class ClientBuffers: Sendable {
 
     private func review(under enforcement: Enforcement, isFirst: Bool = false) {
         let limits = enforcement.limits()
-        let (continues, hasEvicted) = state.withLock { state in
+        let (continues, hasShrunk) = state.withLock { state in
             state.ledger.limits = limits
             if !isFirst { state.ledger.review() }
-            let hasEvicted = exchange(&state.hasEvicted, with: false)
+            let hasShrunk = state.peakByteCount - state.ledger.backlogByteCount >= Self.trimmedByteCount
+            if hasShrunk { state.peakByteCount = 0 }
             settle(&state)
-            state.isReviewDue = isFirst || state.ledger.needsReviews || state.hasEvicted
-            return (state.isReviewDue, hasEvicted)
+            state.isReviewDue = isFirst || state.ledger.needsReviews || state.peakByteCount >= Self.trimmedByteCount
+            return (state.isReviewDue, hasShrunk)
         }
-        if hasEvicted { enforcement.loop.trimHeap() }
+        if hasShrunk { enforcement.loop.trimHeap() }
         guard continues else { return }
         _ = enforcement.loop.schedule(after: BufferLedger<Account>.reviewInterval) { [self] isDue in
             if isDue { review(under: enforcement) }
@@ -103,10 +108,8 @@ package final class ClientBuffers: Sendable {
     }
 
     private func settle(_ state: inout State) {
-        while let account = state.ledger.evict() {
-            account.onEvicted(state.ledger.limits.byteCount)
-            state.hasEvicted = true
-        }
+        state.peakByteCount = max(state.peakByteCount, state.ledger.backlogByteCount)
+        while let account = state.ledger.evict() { account.onEvicted(state.ledger.limits.byteCount) }
         guard state.ledger.isShort != isShort else { return }
         guard isShort else { return announce(isShort: true, to: state) }
         // The shortage ends in a job, so that the client which has made room cannot take it again ahead of those that wait.

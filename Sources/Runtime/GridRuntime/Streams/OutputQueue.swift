@@ -30,6 +30,12 @@ struct OutputQueue {
     /// How many bytes are in memory, which includes the part of the first piece that has been sent.
     var heldByteCount: Int { byteCount + offset }
 
+    /// The size of the first piece, if it was queued whole.
+    var firstPieceByteCount: Int {
+        guard !isEmpty, case .whole(let bytes) = pieces[firstIndex] else { return 0 }
+        return bytes.count
+    }
+
     /// The length of `pieces`, including the elements that have already been sent.
     var placeCount: Int { pieces.count }
 

@@ -183,6 +183,9 @@ package final class TCPStream: @unchecked Sendable {
     /// How much memory the queued bytes take; a large write is freed only when all of it is sent.
     package var heldByteCount: Int { output.heldByteCount }
 
+    /// The size of the large write that is being sent, or 0.
+    package var sendingByteCount: Int { output.firstPieceByteCount }
+
     /// How many bytes have left the queue; it stands still while the peer does not read.
     package var dequeuedByteCount: Int { output.sentByteCount }
 
