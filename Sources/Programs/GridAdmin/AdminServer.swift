@@ -113,13 +113,15 @@ package final class AdminServer: Sendable {
     }
 
     /// Answers a request; a large value is dropped and read again while the node is short of buffers.
-    private static func affordableResponse(to request: HTTPRequest, from routes: Routes, at node: NodeDriver) async
+    private static func affordableResponse(to request: HTTPRequest, from routes: Routes, at node: NodeDriver)
+        async
         -> HTTPResponse
     {
         let (buffers, deadline) = (node.bufferBudget.clients, SystemClock().monotonic + longestWaitForBuffers)
         while SystemClock().monotonic < deadline, !Task.isCancelled {
             let response = await routes.response(to: request)
-            guard response.body.count >= BufferHolding.largeByteCount, buffers.isShort, request.method == "GET",
+            guard response.body.count >= BufferHolding.largeByteCount, buffers.isShort,
+                request.method == "GET",
                 Routes.pathsOfKeys.contains(where: request.path.hasPrefix)
             else { return response }
             _ = consume response

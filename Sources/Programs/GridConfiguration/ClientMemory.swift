@@ -38,7 +38,8 @@ package struct ClientMemory: Hashable, Sendable {
     ///
     /// Clients may borrow half of what the store leaves unused; the other half covers a buffer that is copied as it grows.
     package func backlogByteCount(memoryLimitInBytes: Int, usedByteCount: Int) -> Int {
-        let unusedByteCount = max(0, min(memoryLimitInBytes, (containerByteCount ?? .max) / 2) - usedByteCount)
+        let unusedByteCount = max(
+            0, min(memoryLimitInBytes, (containerByteCount ?? .max) / 2) - usedByteCount)
         let derived = reservedByteCount(memoryLimitInBytes: memoryLimitInBytes) + unusedByteCount / 2
         return max(derived, Self.withHeadroom(chosenBacklogByteCount ?? 0))
     }

@@ -13,7 +13,6 @@ import GridYAML
     static func main() async {
         // The process that reads the log may exit, and the resulting SIGPIPE must not kill the node.
         _ = signal(SIGPIPE, SIG_IGN)
-        limitHeapRetention()
         exit(await run().rawValue)
     }
 
@@ -32,6 +31,7 @@ import GridYAML
             case .run(let configuration):
                 switch task {
                 case .run:
+                    limitHeapRetention(memoryLimitInBytes: configuration.storage.memoryLimitInBytes)
                     let supervisor = ServiceSupervisor(environment, processID: getpid())
                     return await Daemon.run(configuration, from: loader, for: supervisor)
                 case .check: try check(configuration)

@@ -53,7 +53,8 @@ final class ConnectionDeadlines: Sendable {
     func admit(_ descriptor: Int32, from host: String, at now: Instant) {
         let isAdmitted = state.withLock { state in
             let unusedCount = state.idleSince.count { other, since in
-                since + Self.minimumIdleTime <= now && state.unused.contains(other) && state.hosts[other] == host
+                since + Self.minimumIdleTime <= now && state.unused.contains(other)
+                    && state.hosts[other] == host
             }
             guard unusedCount < limits.maximumUnusedCountPerAddress else { return false }
             state.hosts[descriptor] = host

@@ -50,7 +50,9 @@ final class HTTPRelay {
     var hasClientClosed: Bool { client.hasPeerClosed }
 
     func doubtInput(after stall: Stall) {
-        if isReceiving || client.hasWaitingInput, stall.hasAged(inputAfter: client.silence) { beginQuarantine() }
+        if isReceiving || client.hasWaitingInput, stall.hasAged(inputAfter: client.silence) {
+            beginQuarantine()
+        }
     }
 
     func beginQuarantine() {

@@ -61,7 +61,8 @@ private import Synchronization
         // The relays run on an event loop. So do periodic timers, because a task must not sleep repeatedly; see `EventLoop.sleep(for:)`.
         let inspector = EventLoop(name: "grid-http")
         let library = HTTPLibrary(on: inspector)
-        let entrance = HTTPEntrance(listener, to: library, on: inspector, maximumCount: limits.maximumConnectionCount)
+        let entrance = HTTPEntrance(
+            listener, to: library, on: inspector, maximumCount: limits.maximumConnectionCount)
         let uploads = UploadTurns(on: inspector, within: budget)
         library.service = Service(
             limits: limits, deadlines: deadlines, uploads: uploads, refusal: refusal, onRefusal: onRefusal,
@@ -121,7 +122,8 @@ private import Synchronization
 
 extension EventLoop {
     /// Runs `job` on the loop, and returns its error.
-    fileprivate func perform(_ job: @escaping @Sendable () throws(SocketError) -> Void) async -> SocketError? {
+    fileprivate func perform(_ job: @escaping @Sendable () throws(SocketError) -> Void) async -> SocketError?
+    {
         await withCheckedContinuation { continuation in
             let isTaken = submit {
                 do throws(SocketError) {
@@ -277,7 +279,8 @@ private final class Service: Sendable {
         let descriptor = unsafe cgrid_http_descriptor(connection)
         if unsafe byteCount.pointee > 0 {
             let part = unsafe UnsafeRawBufferPointer(start: bytes, count: byteCount.pointee)
-            let isSuspended = queuesUpload(of: reception, beforePartOf: part.count) || lacksRoom(for: reception)
+            let isSuspended =
+                queuesUpload(of: reception, beforePartOf: part.count) || lacksRoom(for: reception)
             let newByteCount = reception.request.body.count % Self.progressByteCount + part.count
             if newByteCount >= Self.progressByteCount, reception.mayUpload {
                 deadlines.noteUpload(on: descriptor, isSuspended: isSuspended, at: SystemClock().monotonic)
@@ -350,11 +353,9 @@ private final class Service: Sendable {
     /// Suspends a large upload while the requests of other clients leave no room for it; returns whether it has.
     private func lacksRoom(for reception: Reception) -> Bool {
         guard let upload = reception.upload, reception.refusal == nil else { return false }
-        let byteCount = reception.request.body.count
-        reception.recordBody(isServed: false)
-        guard byteCount >= BufferHolding.largeByteCount,
-            !reception.account.admitsInput(missingByteCount: max(0, upload.announcedByteCount - byteCount))
-        else { return false }
+        guard reception.recordBody(isServed: false).hasLargeInput, !reception.account.admitsInput() else {
+            return false
+        }
         reception.recordBody(isServed: true)
         uploads.awaitRoom(for: upload, suspend: reception.suspend) { reception.resume() }
         return true
@@ -410,7 +411,10 @@ private final class Service: Sendable {
     private let wake: @Sendable () -> Void
     private let connection: OpaquePointer
 
-    init(target: String, on connection: OpaquePointer, _ account: ClientBuffers.Account, wake: @escaping @Sendable () -> Void) {
+    init(
+        target: String, on connection: OpaquePointer, _ account: ClientBuffers.Account,
+        wake: @escaping @Sendable () -> Void
+    ) {
         (self.account, self.wake) = (account, wake)
         self.target = target
         unsafe self.connection = connection
@@ -445,8 +449,12 @@ private final class Service: Sendable {
 
     var descriptor: Int32 { unsafe cgrid_http_descriptor(connection) }
 
-    func recordBody(isServed: Bool) {
-        record(BufferHolding(input: request.body.count, moved: request.body.count, isServed: isServed))
+    @discardableResult
+    func recordBody(isServed: Bool) -> BufferHolding {
+        var holding = BufferHolding(input: request.body.count, moved: request.body.count, isServed: isServed)
+        holding.missingByteCount = max(0, request.announcedByteCount - request.body.count)
+        record(holding)
+        return holding
     }
 
     private func record(_ holding: BufferHolding) {
@@ -535,7 +543,8 @@ private final class Service: Sendable {
             Int64(largeBody.count),
             { context, offset, room, byteCount in
                 unsafe Reception.from(context: context).takeUnretainedValue()
-                    .readBody(from: Int(offset), into: UnsafeMutableRawBufferPointer(start: room, count: byteCount))
+                    .readBody(
+                        from: Int(offset), into: UnsafeMutableRawBufferPointer(start: room, count: byteCount))
             }, { context in unsafe Reception.from(context: context).release() }, context.toOpaque())
         if unsafe message == nil { unsafe context.release() }
         return unsafe queue(response, as: message)

@@ -29,7 +29,8 @@ extension Metric {
         },
         Metric(
             .counter, "gridcache_client_backlog_overflows_total",
-            "Clients disconnected because their unread replies exceeded resp.max_backlog_mb."
+            "Clients disconnected for exceeding resp.max_backlog_mb, or for holding the most when all client "
+                + "buffers were at their limit."
         ) { .count($0.clients?.backlogOverflowCount ?? 0) },
         Metric(.counter, "gridcache_commands_total", "Redis commands processed, including failed ones.") {
             .count($0.clients?.commandCount ?? 0)
@@ -55,7 +56,7 @@ extension Metric {
         ) { .histogram($0.http.times) },
         Metric(
             .counter, "gridcache_http_cut_connections_total",
-            "HTTP connections closed for being too slow."
+            "HTTP connections closed for being too slow, or for holding the most buffers."
         ) { .count($0.cutConnectionCount) },
     ]
 

@@ -210,7 +210,8 @@ package struct CommandSession: ~Copyable {
                 ?? client.throttleEnd(of: parser.request, in: table, at: now)
                 ?? (client.facilities.supervision.isIdle
                     ? nil
-                    : largeReplies.end(of: parser.request, number: commandCount, from: client, in: table, at: now))
+                    : largeReplies.end(
+                        of: parser.request, number: commandCount, from: client, in: table, at: now))
             {
                 parser.holdRequest()
                 return .postpone(until: end)

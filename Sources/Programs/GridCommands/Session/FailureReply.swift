@@ -61,6 +61,8 @@ extension CommandError {
             self.init("TRYAGAIN the owners do not have this connection's writes; \(consequence)")
         case .invalidKey(let byteCount, let maximum):
             self.init("ERR invalid key: it has \(byteCount) bytes, 1 to \(maximum) are allowed")
+        case .valueTooLarge(_, let maximum) where !isUpdate:
+            self.init("ERR the values total more than the reply limit of \(maximum) bytes")
         case .valueTooLarge(let byteCount, let maximum):
             self.init(
                 "ERR string exceeds maximum allowed size (\(byteCount) bytes, at most \(maximum) fit)")

@@ -25,7 +25,8 @@ struct LargeReplyGate: Sendable {
             let isExec = request.isKeyword("EXEC", at: 0)
             guard isExec || !client.transaction.isQueueing else { return nil }
             var byteCount = 0
-            for request in isExec ? client.transaction.queue : [request] where byteCount < Self.largeByteCount {
+            for request in isExec ? client.transaction.queue : [request] where byteCount < Self.largeByteCount
+            {
                 byteCount += Self.valueByteCount(of: request, from: client, in: table, at: now)
             }
             guard byteCount >= Self.largeByteCount else { return nil }

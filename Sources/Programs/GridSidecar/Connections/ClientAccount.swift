@@ -4,9 +4,6 @@ import GridRuntime
 ///
 /// Confined to the thread of the stream's loop.
 final class ClientAccount {
-    /// Pushes are sent at once when so many bytes are queued, so that only what the client has not taken counts as backlog.
-    private static let flushedByteCount = 32 << 10
-
     /// The limit that was exceeded, once the connection has to be closed.
     private(set) var exceededByteCount: Int?
 
@@ -22,7 +19,10 @@ final class ClientAccount {
     @safe @exclusivity(unchecked) private var share = BufferBudget.Share()
 
     /// `onEvicted` is called on any thread.
-    init(of stream: TCPStream, in buffers: ClientBuffers, maximumMessageByteCount: Int, onEvicted: @escaping @Sendable (Int) -> Void) {
+    init(
+        of stream: TCPStream, in buffers: ClientBuffers, maximumMessageByteCount: Int,
+        onEvicted: @escaping @Sendable (Int) -> Void
+    ) {
         self.maximumMessageByteCount = maximumMessageByteCount
         self.stream = stream
         account = ClientBuffers.Account(in: buffers, onEvicted: onEvicted)
@@ -36,7 +36,8 @@ final class ClientAccount {
         share.set(stream.heldByteCount, in: stream.loop.ration.budget)
         let unreadByteCount = share.byteCount
         if unreadByteCount == 0 { isOutputBacklog = false }
-        holding.messageByteCount = max(holding.inputByteCount, min(stream.sendingByteCount, maximumMessageByteCount))
+        holding.messageByteCount = max(
+            holding.inputByteCount, min(stream.sendingByteCount, maximumMessageByteCount))
         holding.movedByteCount += stream.dequeuedByteCount
         if isOutputBacklog {
             holding.backlogByteCount += unreadByteCount
@@ -56,7 +57,8 @@ final class ClientAccount {
 
     /// Notes that a push has been written to the stream.
     func notePush() {
-        guard stream.queuedByteCount >= Self.flushedByteCount else { return }
+        guard stream.queuedByteCount >= BufferBudget.smallByteCount else { return }
+        // Only what the client does not take at once is backlog.
         stream.flush()
         noteOutputAhead()
     }
@@ -68,7 +70,7 @@ final class ClientAccount {
     }
 
     /// Returns whether more of a large request may be read; if not, ask again soon.
-    func admitsInput(missingByteCount: Int) -> Bool { account.admitsInput(missingByteCount: missingByteCount) }
+    func admitsInput() -> Bool { account.admitsInput() }
 
     /// Ends the charges of a connection that has closed.
     func close() {

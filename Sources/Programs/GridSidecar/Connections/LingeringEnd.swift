@@ -27,7 +27,9 @@ final class LingeringEnd {
     ///
     /// `onEnded` is called once, when the connection is over.
     @discardableResult
-    static func begin(_ stream: TCPStream, after reply: [UInt8], onEnded: @escaping () -> Void) -> LingeringEnd {
+    static func begin(_ stream: TCPStream, after reply: [UInt8], onEnded: @escaping () -> Void)
+        -> LingeringEnd
+    {
         let end = LingeringEnd(stream, onEnded: onEnded)
         stream.onRead = { bytes in end.discard(bytes) }
         stream.onDrained = { end.shutDown() }

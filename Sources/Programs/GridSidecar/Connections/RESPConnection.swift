@@ -141,7 +141,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         transitByteCount = configuration.session.limits.maximumKeptBulkByteCount + 1 << 20
         maximumReplyByteCount = configuration.session.maximumReplyByteCount
         let reference = Reference()
-        account = ClientAccount(of: stream, in: budget.clients, maximumMessageByteCount: transitByteCount) { [loop = plane.loop] limitInBytes in
+        account = ClientAccount(of: stream, in: budget.clients, maximumMessageByteCount: transitByteCount) {
+            [loop = plane.loop] limitInBytes in
             loop.submit { reference.connection?.evict(limitInBytes: limitInBytes) }
         }
         backlog = ClientBacklog(
@@ -590,6 +591,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         guard backlog.admitsMessage() else { return cutOff() }
         if !isAdvancing, !isAnnouncing { deliverOutput() }
         account.notePush()
+        session.releaseMemory(above: roster.keptByteCount)
         if session.unsentByteCount >= BufferBudget.smallByteCount {
             isCharged = true
             adjustReading()
@@ -664,41 +666,41 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             ? .waiting
             : session.hasRequestsUnderWay || hasYielded
                 ? .working : session.isAwaitingAnswer || session.isPostponed ? .waiting : .needsInput
-        let isAdmitted = roster.turns.admits(
+        var holding = holding(isServed: activity == .working)
+        account.record(holding)
+        let lacksRoom = activity == .needsInput && holding.hasLargeInput && !account.admitsInput()
+        let hasTurn = roster.turns.admits(
             claim,
             ReadTurns.Usage(
-                activity: activity, heldByteCount: heldByteCount, missingByteCount: session.missingByteCount,
-                commandCount: session.commandCount, receivedByteCount: receivedByteCount))
+                activity: lacksRoom ? .waiting : activity, heldByteCount: heldByteCount,
+                missingByteCount: session.missingByteCount, commandCount: session.commandCount,
+                receivedByteCount: receivedByteCount))
         stream.readByteLimit = claim.readByteLimit
-        var holding = holding(isServed: activity == .working || activity == .needsInput && !isAdmitted)
         isCharged = !claim.isClear || holding.byteCount >= BufferBudget.smallByteCount
-        account.record(holding)
         // A blocking client reads only after it has written its whole pipeline.
-        let wantsInput = isAdmitted || isAwaitingDrain && backlog.isStalled
-        isAwaitingRoom = wantsInput && !hasRoom(forMoreOf: holding, activity)
-        guard isAwaitingRoom else {
-            if wantsInput, activity == .needsInput { session.reserveRequest() }
-            return wantsInput
+        let wantsInput = hasTurn || isAwaitingDrain && backlog.isStalled
+        isAwaitingRoom = lacksRoom || wantsInput && isAwaitingDrain && budget.clients.isCrowded
+        if isAwaitingRoom { roster.resumeAll(after: ClientBuffers.retryInterval) }
+        let isAdmitted = wantsInput && !isAwaitingRoom
+        guard activity == .needsInput else { return isAdmitted }
+        if isAdmitted {
+            session.reserveRequest()
+        } else {
+            holding.isServed = true
+            account.record(holding)
         }
-        holding.isServed = !isAwaitingDrain
-        account.record(holding)
-        roster.resumeAll(after: ClientBuffers.retryInterval)
-        return false
-    }
-
-    private func hasRoom(forMoreOf holding: BufferHolding, _ activity: ReadTurns.Usage.Activity) -> Bool {
-        guard !isAwaitingDrain else { return !budget.clients.isCrowded }
-        return activity != .needsInput || holding.inputByteCount < BufferHolding.largeByteCount
-            || account.admitsInput(missingByteCount: session.missingByteCount)
+        return isAdmitted
     }
 
     private func holding(isServed: Bool) -> BufferHolding {
         let waitingByteCount = session.waitingByteCount
-        let inTransit = isAwaitingDrain ? 0 : min(waitingByteCount, transitByteCount)
-        return BufferHolding(
+        let inTransit = isAwaitingDrain || waitingByteCount > transitByteCount ? 0 : waitingByteCount
+        var holding = BufferHolding(
             input: inTransit + session.pipelinedByteCount + awaitedByteCount,
             backlog: waitingByteCount - inTransit + session.unsentByteCount + (tracking?.byteCount ?? 0),
             moved: receivedByteCount, isServed: isServed)
+        holding.missingByteCount = session.missingByteCount
+        return holding
     }
 
     private func countCommands() {

@@ -9,6 +9,8 @@ package struct BufferHolding: Hashable, Sendable {
     package var outputByteCount: Int
     /// What the client can pile up although the node slows it down.
     package var backlogByteCount: Int
+    /// About how many bytes of the request that is being received are still to come.
+    package var missingByteCount = 0
     /// The size of the request or reply that is being transferred, which is a part of the counts above.
     package var messageByteCount = 0
     /// How many bytes the client has sent and read in all.
@@ -20,6 +22,9 @@ package struct BufferHolding: Hashable, Sendable {
         (inputByteCount, outputByteCount, backlogByteCount) = (input, output, backlog)
         (movedByteCount, self.isServed) = (moved, isServed)
     }
+
+    /// Whether the client needs the ledger's admission to send more.
+    package var hasLargeInput: Bool { inputByteCount + missingByteCount >= Self.largeByteCount }
 
     package var byteCount: Int { inputByteCount + outputByteCount + backlogByteCount }
 }

@@ -20,9 +20,13 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
         /// The most input that it has held since it joined the line; `nil` outside the line.
         var peakByteCount: Int?
         var isFirstInLine = false
+        var isAdmitted = false
         var isEvicted = false
 
         var isStalled: Bool { idleReviewCount >= BufferLedger.stalledReviewCount }
+
+        /// A client that waits for the node is evicted only if it holds far more than the others.
+        var rank: Int { holding.isServed ? sums.backlog / 4 : sums.backlog }
 
         var sums: Sums {
             guard !isEvicted else { return Sums() }
@@ -31,12 +35,19 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
                 sums.backlog = holding.byteCount
                 return sums
             }
-            if peakByteCount != nil, !isFirstInLine {
-                sums.backlog += holding.inputByteCount
-            } else if holding.inputByteCount >= BufferHolding.largeByteCount {
-                sums.input = holding.inputByteCount
+            // Room is reserved for the rest of a request, for as long as it keeps coming.
+            let isComing = isAdmitted && idleReviewCount < BufferLedger.hesitantReviewCount
+            let inputByteCount = holding.inputByteCount + (isComing ? holding.missingByteCount : 0)
+            if inputByteCount >= BufferHolding.largeByteCount {
+                if peakByteCount == nil || isFirstInLine {
+                    sums.input = inputByteCount
+                } else {
+                    sums.backlog += inputByteCount
+                }
             }
-            if holding.outputByteCount >= BufferHolding.largeByteCount { sums.output = holding.outputByteCount }
+            if holding.outputByteCount >= BufferHolding.largeByteCount {
+                sums.output = holding.outputByteCount
+            }
             return sums
         }
     }
@@ -60,7 +71,7 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
     /// A client that has moved less than this in `stalledReviewCount` reviews has stalled.
     private static var progressByteCount: Int { 32 << 10 }
     private static var stalledReviewCount: Int { 20 }
-    /// After so many reviews without progress, the first client in line loses its place.
+    /// After so many reviews without progress, a client loses its place in line and its reserved room.
     private static var hesitantReviewCount: Int { 3 }
     private static var crowdedReviewCount: Int { 60 }
 
@@ -103,23 +114,19 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
         if let entry = entries.removeValue(forKey: client) { sums.add(entry.sums, times: -1) }
     }
 
-    /// Returns whether the client may send more of a large request that lacks `missingByteCount` bytes; if not, it has to ask again.
-    package mutating func admitsInput(of client: Client, missingByteCount: Int) -> Bool {
+    /// Returns whether the client may send more of a large request; if not, it has to ask again.
+    package mutating func admitsInput(of client: Client) -> Bool {
         guard let entry = entries[client] else { return true }
-        let othersByteCount = sums.input - entry.sums.input
-        if !entry.isFirstInLine,
-            othersByteCount + entry.holding.inputByteCount + missingByteCount <= limits.requestsByteCount
-        {
-            leaveLine(client)
-            return true
-        }
-        if entry.peakByteCount == nil {
-            line.append(client)
-            change(client) { [isFirst = line.count == 1] entry in
-                (entry.peakByteCount, entry.isFirstInLine) = (entry.holding.inputByteCount, isFirst)
-            }
-        }
-        return line.first == client && othersByteCount <= limits.requestsByteCount
+        // The first in line does not count, so that a slow client does not hold up the requests that fit.
+        let firstByteCount = entry.isFirstInLine ? 0 : line.first.flatMap { entries[$0] }?.sums.input ?? 0
+        let roomByteCount = limits.requestsByteCount - (sums.input - entry.sums.input - firstByteCount)
+        let fits =
+            !entry.isFirstInLine
+            && entry.holding.inputByteCount + entry.holding.missingByteCount <= roomByteCount
+        if fits { leaveLine(client) } else { joinLine(client) }
+        let isAdmitted = fits || line.first == client && roomByteCount >= 0
+        change(client) { $0.isAdmitted = isAdmitted }
+        return isAdmitted
     }
 
     /// Lets one ``reviewInterval`` pass.
@@ -137,7 +144,7 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
     package mutating func evict() -> Client? {
         let isOverdue = isCrowded && crowdedCount >= Self.crowdedReviewCount
         guard sums.backlog > limits.byteCount || isOverdue,
-            let (client, entry) = entries.max(by: { $0.value.sums.backlog < $1.value.sums.backlog })
+            let (client, entry) = entries.max(by: { $0.value.rank < $1.value.rank })
         else { return nil }
         // One value may be larger than the limit, and must still reach a client that reads.
         let tolerated = max(limits.byteCount, entry.holding.messageByteCount / 4 * 5)
@@ -145,6 +152,14 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
         leaveLine(client)
         change(client) { $0.isEvicted = true }
         return client
+    }
+
+    private mutating func joinLine(_ client: Client) {
+        guard entries[client]?.peakByteCount == nil else { return }
+        line.append(client)
+        change(client) { [isFirst = line.count == 1] entry in
+            (entry.peakByteCount, entry.isFirstInLine) = (entry.holding.inputByteCount, isFirst)
+        }
     }
 
     private mutating func leaveLine(_ client: Client) {

@@ -25,10 +25,8 @@ package final class ClientBuffers: Sendable {
             }
         }
 
-        /// See ``BufferLedger/admitsInput(of:missingByteCount:)``.
-        package func admitsInput(missingByteCount: Int) -> Bool {
-            buffers.change { $0.admitsInput(of: self, missingByteCount: missingByteCount) }
-        }
+        /// See ``BufferLedger/admitsInput(of:)``.
+        package func admitsInput() -> Bool { buffers.change { $0.admitsInput(of: self) } }
 
         /// Removes the entry, until the next ``record(_:)``.
         package func clear() { buffers.change { $0.remove(self) } }
@@ -69,7 +67,9 @@ package final class ClientBuffers: Sendable {
     /// Begins to enforce `limits`, which are read again for as long as clients hold much.
     package func enforce(on loop: EventLoop, limits: @escaping @Sendable () -> BufferLimits) {
         let current = limits()
-        state.withLock { ($0.enforcement, $0.ledger.limits) = (Enforcement(loop: loop, limits: limits), current) }
+        state.withLock {
+            ($0.enforcement, $0.ledger.limits) = (Enforcement(loop: loop, limits: limits), current)
+        }
     }
 
     /// Calls `observer` with each new value of ``isShort``, on any thread and under a lock.
@@ -97,7 +97,8 @@ package final class ClientBuffers: Sendable {
             let hasShrunk = state.peakByteCount - state.ledger.backlogByteCount >= Self.trimmedByteCount
             if hasShrunk { state.peakByteCount = 0 }
             settle(&state)
-            state.isReviewDue = isFirst || state.ledger.needsReviews || state.peakByteCount >= Self.trimmedByteCount
+            state.isReviewDue =
+                isFirst || state.ledger.needsReviews || state.peakByteCount >= Self.trimmedByteCount
             return (state.isReviewDue, hasShrunk)
         }
         if hasShrunk { enforcement.loop.trimHeap() }
@@ -129,7 +130,9 @@ package final class ClientBuffers: Sendable {
 }
 
 extension ClientBuffers.Account: Hashable {
-    package static func == (left: ClientBuffers.Account, right: ClientBuffers.Account) -> Bool { left === right }
+    package static func == (left: ClientBuffers.Account, right: ClientBuffers.Account) -> Bool {
+        left === right
+    }
 
     package func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
 }
