@@ -1,0 +1,202 @@
+"""Cases of clients that would make a node buffer more than its process may hold."""
+
+import socket
+import time
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from http import HTTPStatus
+
+from Tests.System.cases.doors import PUT, SET, TEXT, Link
+from Tests.System.cases.stage import Stage
+from Tests.System.rig.container import container
+from Tests.System.rig.node import Node
+from Tests.System.rig.resp import Command, ErrorReply, Reply, RESPClient, encode
+
+MEBIBYTE = 1 << 20
+CONTAINER = 256
+MEMORY_LIMIT = 128
+# What the manual allows a node with that limit.
+ALLOWANCE = 1.1 * MEMORY_LIMIT + 48
+
+
+def _full_nodes(stage: Stage, count: int = 1, *, has_default_limit: bool = False) -> list[Node]:
+    """Nodes that believe to be in a container of 256 MiB."""
+    flags = ["--io-threads", "2"] + (
+        [] if has_default_limit else ["--storage-max-memory-mb", str(MEMORY_LIMIT)]
+    )
+    cluster = stage.cluster(0)
+    host = stage.enter_context(container(CONTAINER * MEBIBYTE))
+    for number in range(count):
+        cluster.join(f"n{number}", stage.binaries, host=host, flags=flags)
+    cluster.settle()
+    page = stage.dice.randbytes(10_000)
+    stage.client(cluster.nodes[0]).store([f"filler:{number}" for number in range(15_000 * count)], page)
+    return cluster.nodes
+
+
+def _report_peak(stage: Stage, what: str, nodes: Sequence[Node], allowed: float = ALLOWANCE) -> None:
+    peak = max(node.peak_resident_bytes() for node in nodes) / MEBIBYTE
+    stage.report(f"{what}: {peak:.0f} MiB resident at most, of {allowed:.0f}", holds=peak <= allowed)
+
+
+def _report_disconnected(stage: Stage, node: Node, least: int, most: int) -> None:
+    count = node.metrics()["client_backlog_overflows_total"]
+    is_logged = "backlog_overflow" in node.log
+    holds = least <= count <= most and is_logged == (count > 0)
+    stage.report(f"{count:.0f} clients disconnected, {'' if is_logged else 'not '}logged", holds=holds)
+
+
+def _listeners(stage: Stage, node: Node, count: int, *commands: Command) -> list[RESPClient]:
+    clients = [stage.client(node) for _ in range(count)]
+    for client in clients:
+        client.perform(commands)
+    return clients
+
+
+def stalled_subscriber(stage: Stage) -> None:
+    """A subscriber of a full node stops reading: it is disconnected, and one that reads loses nothing."""
+    (node,) = _full_nodes(stage)
+    _, reading = _listeners(stage, node, 2, ("SUBSCRIBE", "news"))
+    publisher, message = stage.client(node), stage.dice.randbytes(stage.vary(10_000))
+    wrong = 0
+    for _ in range(300):
+        publisher.perform([("PUBLISH", "news", message)] * 100)
+        wrong += sum(reading.read() != [b"message", b"news", message] for _ in range(100))
+    stage.report(f"{wrong} wrong messages", holds=not wrong)
+    _report_disconnected(stage, node, 1, 1)
+    _report_peak(stage, "one subscriber", [node])
+
+
+def stuck_subscribers(stage: Stage) -> None:
+    """12 subscribers of an empty node with the default limit stop reading, while 240 MiB are published."""
+    node = stage.cluster(3).nodes[0]
+    subscribers = _listeners(stage, node, stage.vary(12), ("SUBSCRIBE", "news"))
+    publisher, message = stage.client(node), stage.dice.randbytes(20 << 10)
+    for _ in range(240):
+        publisher.perform([("PUBLISH", "news", message)] * 51)
+    _report_disconnected(stage, node, len(subscribers) - 2, len(subscribers))
+    _report_peak(stage, "subscribers", [node], 1.1 * 1_024 + 48)
+
+
+def stuck_listeners(stage: Stage) -> None:
+    """100 pattern subscribers, monitors or tracking clients of a full node stop reading."""
+    (node,) = _full_nodes(stage)
+    writer, text, count = stage.client(node), "t" * stage.vary(30_000), stage.vary(100)
+    _listeners(stage, node, count, ("PSUBSCRIBE", "*"))
+    writer.perform([("PUBLISH", "news", text)] * 1_000)
+    _report_peak(stage, "patterns", [node])
+    _listeners(stage, node, count, ("MONITOR",))
+    writer.perform([("EXISTS", text)] * 1_000)
+    _report_peak(stage, "monitors", [node])
+    for _ in range(count):
+        stage.client(node).socket.sendall(b"HELLO 3\r\nCLIENT TRACKING on BCAST\r\n")
+    for _ in range(1_000):
+        writer.expect("OK", "SET", text, "value")
+    _report_peak(stage, "tracking", [node])
+    _report_disconnected(stage, node, 2 * count, 3 * count)
+
+
+def _hoard(stage: Stage, port: int, count: int, parts: Sequence[bytes]) -> None:
+    """Clients send until the node disconnects them or stops reading, read nothing, and leave later."""
+    links = [Link(port) for _ in range(count)]
+
+    def send(link: Link) -> None:
+        stage.enter_context(link.socket).settimeout(3)
+        with suppress(ConnectionError, TimeoutError):
+            for part in parts:
+                link.send(part)
+
+    with ThreadPoolExecutor(count) as threads:
+        list(threads.map(send, links))
+    time.sleep(2)
+    for link in links:
+        link.socket.close()
+
+
+def hoarding_clients(stage: Stage) -> None:
+    """Clients of a full node leave replies unread, or requests and transactions unfinished."""
+    (node,) = _full_nodes(stage)
+    resp, memcached, http = (node.port(protocol) for protocol in ("resp", "memcached", "http"))
+    page, writer = stage.dice.randbytes(stage.vary(3_000_000)), stage.client(node)
+    loads: dict[str, tuple[int, int, Sequence[bytes]]] = {
+        "unread replies": (resp, 100, [b"GET page\r\n" * 10]),
+        "unread memcached replies": (memcached, 100, [b"get page\r\n" * 10]),
+        "unread HTTP responses": (http, 50, [b"GET /v1/keys/page HTTP/1.1\r\n\r\n" * 10]),
+        "requests behind unread replies": (resp, 4, [b"GET page\r\n" * 10, *[b"PING\r\n" * 200_000] * 100]),
+        "half requests": (resp, 100, [SET.store(b"half", page)[:-10]]),
+        "half memcached requests": (memcached, 100, [TEXT.store(b"half", page)[:-10]]),
+        "half uploads": (http, 50, [PUT.store(b"half", page)[:-10]]),
+        "endless requests": (resp, 4, [b"*1000\r\n", *[b"$%d\r\n%b\r\n" % (len(page), page)] * 60]),
+        "transactions": (resp, 20, [b"MULTI\r\n", *[encode(("SET", "queued", page[:100_000]))] * 1_000]),
+        "transactions of short commands": (resp, 4, [b"MULTI\r\n", *[b"PING\r\n" * 100_000] * 20]),
+    }
+    for name, (port, count, parts) in loads.items():
+        writer.expect("OK", "SET", "page", page)
+        _hoard(stage, port, count, parts)
+        # The manual allows eight values in transit for each of the two threads.
+        _report_peak(stage, name, [node], ALLOWANCE + 8 * len(page) / MEBIBYTE)
+    reply = writer.call("MGET", *["page"] * 200)
+    stage.report("a reply of 200 values is refused", holds=isinstance(reply, ErrorReply))
+    _report_peak(stage, "that reply", [node], CONTAINER)
+
+
+def _in_parallel(stage: Stage, what: str, count: int, transfer: Callable[[int], bool]) -> None:
+    with ThreadPoolExecutor(count) as threads:
+        failed = list(threads.map(transfer, range(count))).count(False)
+    stage.report(f"{what}: {failed} of {count} clients failed", holds=not failed)
+
+
+def largest_values(stage: Stage) -> None:
+    """16 clients write and read values of 15 MB at full nodes in containers of 256 MiB: they wait."""
+    page, count = stage.dice.randbytes(15_000_000), stage.vary(16)
+    for node_count in (1, 3):
+        _transfer_largest_values(stage, _full_nodes(stage, node_count, has_default_limit=True), page, count)
+
+
+def _transfer_largest_values(stage: Stage, nodes: Sequence[Node], page: bytes, count: int) -> None:
+    def call(number: int, *command: str | bytes) -> Reply:
+        return stage.client(nodes[number % len(nodes)]).call(*command)
+
+    def write(number: int) -> bool:
+        return all(call(number, "SET", f"page:{number}:{turn}", page) == "OK" for turn in range(2))
+
+    def write_slowly(number: int) -> bool:
+        client, request = stage.client(nodes[0]), encode(("SET", f"slow:{number}", page))
+        client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 16)
+        for start in range(0, len(request), MEBIBYTE):
+            client.socket.sendall(request[start : start + MEBIBYTE])
+            time.sleep(0.06)
+        return client.read() == "OK"
+
+    def upload(number: int) -> bool:
+        return nodes[0].put(f"/v1/keys/put-{number}", page) == HTTPStatus.NO_CONTENT
+
+    _in_parallel(stage, "writes", count, write)
+    _report_peak(stage, f"writes at {len(nodes)} nodes", nodes, CONTAINER)
+    _in_parallel(stage, "slow writes", count, write_slowly)
+    _in_parallel(stage, "uploads", count, upload)
+    call(0, "SET", "page", page)
+    time.sleep(1)
+    _in_parallel(stage, "reads", count, lambda number: call(number, "GET", "page") == page)
+    _report_peak(stage, f"all transfers at {len(nodes)} nodes", nodes, CONTAINER)
+
+
+def crowd_of_large_values(stage: Stage) -> None:
+    """300 clients write and read values of 2 MB at a full node: all wait, and none is disconnected."""
+    (node,) = _full_nodes(stage)
+    page, clients = stage.dice.randbytes(stage.vary(2_000_000)), [stage.client(node) for _ in range(300)]
+    _in_parallel(stage, "writes", len(clients), lambda one: clients[one].call("SET", "page", page) == "OK")
+    _in_parallel(stage, "reads", len(clients), lambda one: clients[one].call("GET", "page") == page)
+    _report_peak(stage, "the crowd", [node], ALLOWANCE + 8 * len(page) / MEBIBYTE)
+
+
+def long_pipeline(stage: Stage) -> None:
+    """A client writes 100 MB of requests before it reads, at a node that has the room: all are answered."""
+    node = stage.cluster(1).nodes[0]
+    client, key, count = stage.client(node), "k" * 500, stage.vary(200_000)
+    client.expect("OK", "SET", key, "v" * 100)
+    client.socket.sendall(encode(("GET", key)) * count)
+    wrong = sum(client.read() != b"v" * 100 for _ in range(count))
+    stage.report(f"{wrong} wrong replies", holds=not wrong)
+    _report_disconnected(stage, node, 0, 0)
