@@ -8,7 +8,7 @@ extension GridcachedTests {
         @Test("The limit of open files is raised for the clients that are wanted")
         func raised() async throws {
             let node = try ServerProcess.limited("-Sn 200", "--resp-max-clients", "300")
-            try await node.waitFor("process.descriptor_limit_raised", "from=200", "to=486")
+            try await node.waitFor("process.descriptor_limit_raised", "from=200", "to=614")
             let client = try await node.connect()
 
             let setting = try client.call("CONFIG", "GET", "maxclients")
@@ -17,9 +17,9 @@ extension GridcachedTests {
 
         @Test("Fewer clients are served when the limit cannot be raised, and the log says so")
         func reduced() async throws {
-            let node = try ServerProcess.limited("-n 258", "--resp-max-clients", "300")
+            let node = try ServerProcess.limited("-n 282", "--resp-max-clients", "300")
             try await node.waitFor(
-                "resp.max_clients_reduced", "warn", "from=300", "to=72", "descriptor_limit=258", "needed=486")
+                "resp.max_clients_reduced", "warn", "from=300", "to=72", "descriptor_limit=282", "needed=614")
             let clients = try await node.connect(count: 72)
             for client in clients { #expect(try client.call("PING") == .status("PONG")) }
 
@@ -35,7 +35,7 @@ extension GridcachedTests {
 
             let others = try (0..<4).map { try ServerProcess.node("n\($0)", seeds: seeds) }
 
-            try await node.waitFor("process.descriptor_limit_raised", "from=486", "to=534")
+            try await node.waitFor("process.descriptor_limit_raised", "from=614", "to=662")
             withExtendedLifetime(others) {}
         }
 

@@ -54,7 +54,7 @@ struct DefaultTests {
                 "network.secret_file ", "network.tls.ca_file ",
                 "network.tls.certificate_file ",
                 "network.tls.key_file ",
-                "storage.max_memory_mb <1024, or half of the cgroup's memory limit if that is less>",
+                "storage.max_memory_mb <1024, or at most half of the cgroup's memory limit if that is less>",
                 "storage.shard_count <64, or fewer if the largest value would not fit in a shard>",
                 "storage.max_value_mb 16", "storage.eviction_policy default",
                 "storage.compression true", "storage.compression_dictionary false",
@@ -102,9 +102,10 @@ struct DefaultTests {
     }
 
     @Test(
-        "The default memory limit is half of a small container, and holds the largest value",
+        "The default memory limit is at most half of a small container, and holds the largest value",
         arguments: [
             (512, [], 256, false), (8_192, [], 1_024, false), (1, [], 22, true),
+            (256, [], 72, false), (256, ["--storage-max-value-mb=1"], 128, false), (128, [], 32, false),
             (512, ["--storage-max-value-mb=256"], 342, false),
             (512, ["--storage-shard-count=32"], 686, true),
             (512, ["--storage-max-memory-mb=384"], 384, false),

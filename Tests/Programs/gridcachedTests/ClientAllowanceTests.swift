@@ -6,19 +6,19 @@ import Testing
 
 @Suite("Descriptors for clients")
 struct ClientAllowanceTests {
-    /// 138 for the process, and 48 for peers.
+    /// 138 for the process, 48 for peers, and 128 for the relays of HTTP connections.
     private let reserve = DescriptorReserve(threadCount: 2, memberCount: 1)
 
     @Test(
         "The reserve grows with the threads and the members",
-        arguments: [(2, 1, 186), (2, 4, 186), (2, 5, 234), (2, 25, 330), (16, 25, 1_296)])
+        arguments: [(2, 1, 314), (2, 4, 314), (2, 5, 362), (2, 25, 458), (16, 25, 1_424)])
     func reserved(threadCount: Int, memberCount: Int, expected: Int) {
         #expect(DescriptorReserve(threadCount: threadCount, memberCount: memberCount).count == expected)
     }
 
     @Test(
         "As many clients are served as the limit leaves beside what the process needs",
-        arguments: [(1_000, 1_186, 1_000), (1_000, 1_185, 999), (1_000, 178, 20), (1_000, 139, 1)])
+        arguments: [(1_000, 1_314, 1_000), (1_000, 1_313, 999), (1_000, 178, 20), (1_000, 139, 1)])
     func fitting(requested: Int, limit: Int, expected: Int) {
         let allowance = ClientAllowance(
             requestedClientCount: requested, reserve: reserve, limitAtStart: limit, limit: limit)
