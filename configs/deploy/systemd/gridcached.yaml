@@ -7,8 +7,10 @@
 
 local_address: 127.0.0.1:7946
 
-storage:
-  max_memory_mb: 1024
+# The memory limit is 1 GiB, or less if the unit has a MemoryMax=. To choose it:
+#
+#     storage:
+#       max_memory_mb: 4GB
 
 resp:
   bind_addr: 127.0.0.1:6379
