@@ -273,7 +273,7 @@ storage:
   # Memory limit for entries, their index and replication queues; entries are evicted to stay within
   # it.
   # Allowed: a size from 1 to 134217728 MiB.
-  # Default: <1024, or half of the cgroup's memory limit if that is less>.
+  # Default: <1024, or at most half of the cgroup's memory limit if that is less>.
   max_memory_mb: null
 
   # Number of store shards, each with its own lock.

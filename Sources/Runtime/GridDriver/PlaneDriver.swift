@@ -122,7 +122,7 @@ package final class PlaneDriver: @unchecked Sendable {
     @inline(__always)
     private func lacksBuffers(for size: RequestSize) -> Bool {
         _slowPath(size.byteCount >= BufferHolding.largeByteCount) && driver != nil
-            && loop.ration.budget?.clients.isShort == true
+            && loop.ration.budget?.clients.isShortForBegunReads == true
     }
 
     @inline(never)

@@ -59,6 +59,16 @@ struct BufferLedgerTests {
         #expect(!node.ledger.isShort)
     }
 
+    @Test("Answers behind a read hold up new commands, but not that read")
+    func answers() {
+        var (node, holding) = (Node(), BufferHolding(isServed: true))
+        holding.answerByteCount = 17 << 20
+        node.ledger.record(holding, of: "reader")
+
+        #expect(node.ledger.isShort)
+        #expect(!node.ledger.isShortForBegunReads)
+    }
+
     @Test("A client that waits for the node never counts as stalled")
     func served() {
         var node = Node()

@@ -90,19 +90,19 @@ def many_large_uploads(stage: Stage) -> None:
     upload(30)
     _report_memory(stage, node)
     upload(200)
-    # The manual allows more: eight values for each I/O thread, and one for each client.
+    # The manual allows more: eight values for each I/O thread.
     _report_memory(stage, node, 12 * len(page))
 
 
 def many_large_readers(stage: Stage) -> None:
-    """100 clients pipeline reads of 1 MB: none fails, and the node holds at most one reply for each."""
+    """100 clients pipeline reads of 1 MB: none fails, and the node holds only a few replies at a time."""
     node, page = _full_node(stage), stage.dice.randbytes(stage.vary(1_000_000))
     keys = [f"page:{number}" for number in range(30)]
     stage.client(node).perform(("SET", key, page) for key in keys)
     time.sleep(1)
     clients = [stage.client(node) for _ in range(100)]
     _flood(stage, clients, [[("GET", key) for key in stage.dice.sample(keys, 10)] for _ in clients])
-    _report_memory(stage, node, len(clients) * len(page))
+    _report_memory(stage, node, 16 * len(page))
 
 
 def late_readers(stage: Stage) -> None:

@@ -17,6 +17,9 @@ extension CommandSession {
     /// The bytes of the requests that are in flight, and of their answers.
     package var pipelinedByteCount: Int { pipeline.byteCount }
 
+    /// The part of ``pipelinedByteCount`` that is answers.
+    package var answerByteCount: Int { pipeline.answerByteCount }
+
     /// The bytes of the replies and pushes that the driver has not taken.
     package var unsentByteCount: Int {
         client.reply.byteCount + client.reply.heldByteCount + heldPushes.byteCount

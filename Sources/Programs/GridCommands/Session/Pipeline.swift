@@ -110,6 +110,9 @@ struct Pipeline: Sendable {
     /// About how much memory it needs for what is under way.
     var byteCount: Int { heldByteCount + stepCount * Self.stepByteCount }
 
+    /// The part of ``byteCount`` that is the values which have arrived.
+    var answerByteCount: Int { steps[firstStep...].reduce(0) { $0 + $1.byteCount } }
+
     var stepCount: Int { steps.count - firstStep }
 
     /// Whether `byteCount` bytes of replies should wait, to be sent together with the other replies of the same burst.
@@ -271,7 +274,7 @@ struct Pipeline: Sendable {
     /// Fails a read, instead of keeping its value, if its command's reply is too long already; returns whether it has.
     @inline(never)
     private mutating func refusesValue(at index: Int) -> Bool {
-        let byteCount = steps[firstStep...].reduce(0) { $0 + $1.byteCount }
+        let byteCount = answerByteCount
         // The values of other commands take up to twice the pipeline's limit.
         guard !steps[index].isUpdate, byteCount - 2 * Self.maximumByteCount > maximumReplyByteCount else {
             return false

@@ -700,6 +700,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             backlog: waitingByteCount - inTransit + session.unsentByteCount + (tracking?.byteCount ?? 0),
             moved: receivedByteCount, isServed: isServed)
         holding.missingByteCount = session.missingByteCount
+        if holding.hasLargeInput, case let byteCount = session.answerByteCount,
+            byteCount >= BufferHolding.largeByteCount
+        {
+            holding.answerByteCount = byteCount
+            holding.inputByteCount -= byteCount
+        }
         return holding
     }
 

@@ -7,6 +7,8 @@ package struct BufferHolding: Hashable, Sendable {
     package var inputByteCount: Int
     /// The replies that are being sent.
     package var outputByteCount: Int
+    /// The values that have been read, and wait for the replies before them.
+    package var answerByteCount = 0
     /// What the client can pile up although the node slows it down.
     package var backlogByteCount: Int
     /// About how many bytes of the request that is being received are still to come.
@@ -26,5 +28,5 @@ package struct BufferHolding: Hashable, Sendable {
     /// Whether the client needs the ledger's admission to send more.
     package var hasLargeInput: Bool { inputByteCount + missingByteCount >= Self.largeByteCount }
 
-    package var byteCount: Int { inputByteCount + outputByteCount + backlogByteCount }
+    package var byteCount: Int { inputByteCount + outputByteCount + answerByteCount + backlogByteCount }
 }

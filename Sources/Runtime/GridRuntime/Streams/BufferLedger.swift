@@ -35,6 +35,7 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
                 sums.backlog = holding.byteCount
                 return sums
             }
+            sums.answers = holding.answerByteCount
             // Room is reserved for the rest of a request, for as long as it keeps coming.
             let isComing = isAdmitted && idleReviewCount < BufferLedger.hesitantReviewCount
             let inputByteCount = holding.inputByteCount + (isComing ? holding.missingByteCount : 0)
@@ -52,18 +53,20 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
         }
     }
 
-    /// Byte counts; `input` and `output` are those in transit.
+    /// Byte counts; `input`, `output` and `answers` are those in transit.
     private struct Sums: Sendable {
         var all = 0
         var backlog = 0
         var input = 0
         var output = 0
+        var answers = 0
 
         mutating func add(_ other: Sums, times factor: Int) {
             all += factor * other.all
             backlog += factor * other.backlog
             input += factor * other.input
             output += factor * other.output
+            answers += factor * other.answers
         }
     }
 
@@ -86,8 +89,11 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
 
     package var backlogByteCount: Int { sums.backlog }
 
-    /// Whether reads of large values have to wait.
-    package var isShort: Bool { sums.output > 0 && sums.output + sums.backlog > limits.byteCount }
+    /// Whether new commands on large values have to wait.
+    package var isShort: Bool { lacksRoom(beside: sums.output + sums.answers) }
+
+    /// Whether the large reads of commands that have begun have to wait; answers do not count, since they may be waiting for those reads.
+    package var isShortForBegunReads: Bool { lacksRoom(beside: sums.output) }
 
     /// Whether the backlog is close to the limit.
     package var isCrowded: Bool { sums.backlog > limits.byteCount - limits.byteCount / 8 }
@@ -152,6 +158,10 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
         leaveLine(client)
         change(client) { $0.isEvicted = true }
         return client
+    }
+
+    private func lacksRoom(beside byteCount: Int) -> Bool {
+        byteCount > 0 && byteCount + sums.backlog > limits.byteCount
     }
 
     private mutating func joinLine(_ client: Client) {

@@ -58,7 +58,10 @@ package final class ClientBuffers: Sendable {
 
     package init() {}
 
-    /// Whether reads of large values have to wait.
+    /// See ``BufferLedger/isShortForBegunReads``.
+    package var isShortForBegunReads: Bool { isShort && state.withLock { $0.ledger.isShortForBegunReads } }
+
+    /// Whether new commands on large values have to wait.
     package var isShort: Bool { shortage.load(ordering: .relaxed) }
 
     /// Whether the backlog of all clients is close to its limit.
