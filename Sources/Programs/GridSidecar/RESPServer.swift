@@ -137,7 +137,8 @@ package final class RESPServer: ClientPort {
             node: node, configuration: configuration, boundAddress: address, counters: counters,
             channels: channels, reports: reports, facilities: facilities)
         started.withLock { $0 = administration }
-        node.bufferBudget.clients.observeShortage { [weak administration] isShort in
+        node.bufferBudget.clients.observeShortage { [weak self] isShort in
+            let administration = self?.started.withLock { $0 }
             administration?.facilities.setShortOfBuffers(isShort)
             guard !isShort else { return }
             for roster in administration?.rosters ?? [] { roster.loop.submit { roster.resumeAll() } }

@@ -67,6 +67,8 @@ struct ClientState: Sendable {
     var transactionEvents: [KeyEvent]?
     /// Whether the commands are those of a script.
     var isScripted = false
+    /// Whether a blocked command has ended because the client closed its connection.
+    var isDeserted = false
     var transaction = Transaction()
     var subscriptions = Subscriptions()
     var tracking = Tracking()
@@ -114,6 +116,13 @@ struct ClientState: Sendable {
             reply.mute()
         }
         (isSilent, binaryFrame) = (false, frame)
+    }
+
+    /// Ends a blocking command without an attempt, so that a client that has gone takes no element; returns whether it was one.
+    mutating func skipIfBlocking(_ request: RESPRequest, in table: CommandTable) -> Bool {
+        guard table.specification(of: request)?.flags.contains(.blocks) == true else { return false }
+        reply.writeNullArray()
+        return true
     }
 
     /// Hands a command the answers to its requests; returns what it needs next, or `nil` after writing its error.

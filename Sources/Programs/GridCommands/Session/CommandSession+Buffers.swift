@@ -8,25 +8,7 @@ extension CommandSession {
         }
     }
 
-    /// The bytes of the requests that have not begun: those received, and those queued for `EXEC` with what it takes to keep them.
-    package var waitingByteCount: Int {
-        parser.bufferedByteCount + client.transaction.queuedByteCount
-            + client.transaction.queue.count * Self.queuedCommandByteCount
-    }
-
-    /// The bytes of the requests that are in flight, and of their answers.
-    package var pipelinedByteCount: Int { pipeline.byteCount }
-
-    /// The part of ``pipelinedByteCount`` that is answers.
-    package var answerByteCount: Int { pipeline.answerByteCount }
-
-    /// The bytes of the replies and pushes that the driver has not taken.
-    package var unsentByteCount: Int {
-        client.reply.byteCount + client.reply.heldByteCount + heldPushes.byteCount
-    }
-
-    /// A request with its two arrays.
-    private static var queuedCommandByteCount: Int { 200 }
+    package var buffers: SessionBuffers { SessionBuffers(parser, pipeline, client, heldPushes) }
 
     /// About how many bytes of the partly received request are still to come.
     package var missingByteCount: Int { parser.missingByteCount }

@@ -54,25 +54,31 @@ extension CommandSession {
         for (message, pattern) in heldPushes.takeMessages() { push(message, matching: pattern) }
     }
 
-    /// Whether a push must be held back, because it would land among the replies of `EXEC` or be discarded with a muted reply.
-    private var mustWait: Bool { client.transaction.isExecuting || client.reply.isMuted }
-
     /// Writes a `MONITOR` line; drops it while a transaction executes or replies are muted.
     package mutating func pushCommand(_ line: String) {
-        if !mustWait { client.reply.writeSimpleString(line) }
+        if !client.holdsPushesBack { client.reply.writeSimpleString(line) }
     }
 
     /// Writes a pub/sub message; `pattern` is the subscribed pattern that it matched, or `nil` for a channel subscription.
     ///
     /// The message is held back while a transaction executes, and dropped if the client has unsubscribed meanwhile.
     package mutating func push(_ message: ChannelMessage, matching pattern: GlobPattern?) {
-        guard !mustWait else { return heldPushes.hold(message, matching: pattern) }
+        guard !client.holdsPushesBack else { return heldPushes.hold(message, matching: pattern) }
+        client.write(message, matching: pattern)
+    }
+}
+
+extension ClientState {
+    /// Whether a push must be held back, because it would land among the replies of `EXEC` or be discarded with a muted reply.
+    fileprivate var holdsPushesBack: Bool { transaction.isExecuting || reply.isMuted }
+
+    fileprivate mutating func write(_ message: ChannelMessage, matching pattern: GlobPattern?) {
         let topic = pattern.map { Topic(.pattern, $0.bytes) } ?? Topic(of: message)
-        guard client.subscriptions.topics.contains(topic) else { return }
-        client.reply.beginPush(count: pattern == nil ? 3 : 4)
-        client.reply.writeBulk(topic.kind.rawValue + "message")
-        if let pattern { client.reply.writeBulk(pattern.bytes) }
-        client.reply.writeBulk(message.channel)
-        client.reply.writeBulk(message.content)
+        guard subscriptions.topics.contains(topic) else { return }
+        reply.beginPush(count: pattern == nil ? 3 : 4)
+        reply.writeBulk(topic.kind.rawValue + "message")
+        if let pattern { reply.writeBulk(pattern.bytes) }
+        reply.writeBulk(message.channel)
+        reply.writeBulk(message.content)
     }
 }

@@ -42,9 +42,7 @@ package struct CommandSession: ~Copyable {
     var hasTriedPlainRequest = false
     /// How often the command in progress has found nothing and was blocked.
     private var blockCount = 0
-    /// Whether blocking commands end without an attempt, because an earlier one has lost its client.
-    private var isDeserted = false
-    private var largeReplies = LargeReplyGate()
+    private var largeReplies: LargeReplyGate
     var call = CallTimer()
     /// The statistics that all clients of this event loop share.
     let tally: CommandTally
@@ -64,7 +62,7 @@ package struct CommandSession: ~Copyable {
         facilities: ClientFacilities = ClientFacilities(), tally: CommandTally? = nil
     ) {
         self.tally = tally ?? CommandTally(for: configuration.dialect)
-        table = self.tally.table
+        (table, largeReplies) = (self.tally.table, LargeReplyGate(self.tally.table))
         client = ClientState(connection: connection, configuration: configuration, facilities: facilities)
         parser = RESPParser(
             limits: client.user == nil ? .beforeAuthentication : configuration.limits,
@@ -208,10 +206,7 @@ package struct CommandSession: ~Copyable {
             }
             if let end = client.pauseEnd(of: parser.request, in: table, at: now)
                 ?? client.throttleEnd(of: parser.request, in: table, at: now)
-                ?? (client.facilities.supervision.isIdle
-                    ? nil
-                    : largeReplies.end(
-                        of: parser.request, number: commandCount, from: client, in: table, at: now))
+                ?? largeReplies.end(of: parser.request, number: commandCount, from: client, at: now)
             {
                 parser.holdRequest()
                 return .postpone(until: end)
@@ -276,10 +271,7 @@ package struct CommandSession: ~Copyable {
                 return nil
             }
             call.beganAt = tally.clock()
-            if isDeserted, table.specification(of: parser.request)?.flags.contains(.blocks) == true {
-                client.reply.writeNullArray()
-                return nil
-            }
+            if client.isDeserted, client.skipIfBlocking(parser.request, in: table) { return nil }
             if let outcome = table.redirection(of: parser.request, isLast: parser.isDrained, &client) {
                 return carryOut(outcome)
             }
@@ -413,7 +405,7 @@ package struct CommandSession: ~Copyable {
         guard interruption != nil || blocking.end.map({ $0 <= now }) == true else {
             return followUp = blocking.attempt(&client)
         }
-        if interruption == .departure { isDeserted = true }
+        if interruption == .departure { client.isDeserted = true }
         guard interruption == .error else { return client.reply.writeNullArray() }
         client.write(CommandError("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
     }

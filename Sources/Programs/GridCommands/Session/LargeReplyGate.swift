@@ -13,14 +13,24 @@ struct LargeReplyGate: Sendable {
 
     /// The command that was found to be large; each look-up counts as a hit, so it is not repeated.
     private var largeCommandNumber: UInt64?
+    private let table: CommandTable
+
+    init(_ table: CommandTable) { self.table = table }
 
     /// Returns when `request` should be tried again, or `nil` if it need not wait.
-    @inline(never)
+    @inline(__always)
     mutating func end(
-        of request: RESPRequest, number: UInt64, from client: borrowing ClientState, in table: CommandTable,
-        at now: WallTime
+        of request: RESPRequest, number: UInt64, from client: borrowing ClientState, at now: WallTime
     ) -> WallTime? {
-        guard client.facilities.supervision[.shortage], request.refusal == nil else { return nil }
+        client.facilities.supervision[.shortage]
+            ? endInShortage(of: request, number: number, from: client, at: now) : nil
+    }
+
+    @inline(never)
+    private mutating func endInShortage(
+        of request: RESPRequest, number: UInt64, from client: borrowing ClientState, at now: WallTime
+    ) -> WallTime? {
+        guard request.refusal == nil else { return nil }
         if largeCommandNumber != number {
             let isExec = request.isKeyword("EXEC", at: 0)
             guard isExec || !client.transaction.isQueueing else { return nil }

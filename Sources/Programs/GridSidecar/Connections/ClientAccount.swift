@@ -4,9 +4,14 @@ import GridRuntime
 ///
 /// Confined to the thread of the stream's loop.
 final class ClientAccount {
-    /// The limit that was exceeded, once the connection has to be closed.
-    private(set) var exceededByteCount: Int?
+    private final class Eviction: @unchecked Sendable {
+        // `@unchecked Sendable`: other threads only pass it to the loop.
+        var handler: ((Int) -> Void)?
+    }
 
+    private let eviction = Eviction()
+    /// The limit that was exceeded, once the connection has to be closed.
+    private var exceededByteCount: Int?
     private let stream: TCPStream
     private let maximumMessageByteCount: Int
     private let account: ClientBuffers.Account
@@ -18,14 +23,23 @@ final class ClientAccount {
     /// What the stream holds.
     @safe @exclusivity(unchecked) private var share = BufferBudget.Share()
 
-    /// `onEvicted` is called on any thread.
-    init(
-        of stream: TCPStream, in buffers: ClientBuffers, maximumMessageByteCount: Int,
-        onEvicted: @escaping @Sendable (Int) -> Void
-    ) {
-        self.maximumMessageByteCount = maximumMessageByteCount
+    init(of stream: TCPStream, in buffers: ClientBuffers, maximumMessageByteCount: Int) {
         self.stream = stream
-        account = ClientBuffers.Account(in: buffers, onEvicted: onEvicted)
+        self.maximumMessageByteCount = maximumMessageByteCount
+        account = ClientBuffers.Account(in: buffers) { [eviction, loop = stream.loop] limitInBytes in
+            loop.submit { eviction.handler?(limitInBytes) }
+        }
+    }
+
+    /// Called with the limit that was exceeded, when the connection has to be closed; ``close()`` releases it.
+    var onEvicted: ((Int) -> Void)? {
+        get { eviction.handler }
+        set { eviction.handler = newValue }
+    }
+
+    /// Calls ``onEvicted`` now if it is known to be due.
+    func evictIfDue() {
+        if let exceededByteCount { onEvicted?(exceededByteCount) }
     }
 
     /// Records what the session holds, together with the stream's output.
@@ -74,6 +88,7 @@ final class ClientAccount {
 
     /// Ends the charges of a connection that has closed.
     func close() {
+        onEvicted = nil
         share.set(0, in: stream.loop.ration.budget)
         clear()
     }

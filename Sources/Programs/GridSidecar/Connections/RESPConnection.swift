@@ -34,12 +34,6 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         case afterRequests
     }
 
-    /// Lets the ledger reach a connection that does not exist yet when its account is made.
-    private final class Reference: @unchecked Sendable {
-        // `@unchecked Sendable`: it is read and written on the connection's loop only.
-        weak var connection: RESPConnection?
-    }
-
     private let stream: TCPStream
     private let backlog: ClientBacklog
     private let account: ClientAccount
@@ -64,7 +58,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     }
     /// Until when requests run without ``mayProceed(at:)``, so that the fast path needs one comparison for all its reasons to wait.
     @safe @exclusivity(unchecked) private var clearedUntil = WallTime(milliseconds: 0)
-    /// Set while it is open whether old input is executed.
+    /// Set until it is decided whether old input is executed.
     @safe @exclusivity(unchecked) private var quarantine: InputQuarantine?
     /// Whether the buffer budget was exhausted when it was last checked.
     @safe @exclusivity(unchecked) private var isFrugal = false
@@ -77,7 +71,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     /// Whether reading is paused until the buffers of other clients shrink.
     private var isAwaitingRoom = false
     private var isClosed = false
-    private weak var lingering: LingeringEnd?
+    private var lingering: LingeringEnd?
     /// Set while the client has `CLIENT TRACKING` on.
     @safe @exclusivity(unchecked) private var tracking: ClientTracking?
     /// Set while a command is blocked.
@@ -115,6 +109,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         stream.onInputEnded = { connection.inputEnded() }
         stream.onClosed = { _ in connection.closed() }
         connection.backlog.onDue = { connection.judgeBacklog() }
+        connection.account.onEvicted = { connection.evict(limitInBytes: $0) }
         connection.claim.onTurn = { connection.adjustReading() }
         (stream.readByteLimit, stream.rationsOutput) = (nil, true)
     }
@@ -140,15 +135,10 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         session.slice = TimeSlice { [replica] in replica.wall }
         transitByteCount = configuration.session.limits.maximumKeptBulkByteCount + 1 << 20
         maximumReplyByteCount = configuration.session.maximumReplyByteCount
-        let reference = Reference()
-        account = ClientAccount(of: stream, in: budget.clients, maximumMessageByteCount: transitByteCount) {
-            [loop = plane.loop] limitInBytes in
-            loop.submit { reference.connection?.evict(limitInBytes: limitInBytes) }
-        }
+        account = ClientAccount(of: stream, in: budget.clients, maximumMessageByteCount: transitByteCount)
         backlog = ClientBacklog(
             of: stream, account, limitInBytes: configuration.maximumBacklogByteCount, counters: counters,
             onEvent: onEvent)
-        reference.connection = self
     }
 
     // MARK: Events
@@ -288,8 +278,9 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         // The wall clock may have been set back.
         checkAgain()
         session.releaseMemory(above: roster.keptByteCount)
-        // Nothing else resumes reading from a blocked client once the buffer budget has room again.
+        // Invalidations pile up unnoticed while a command is blocked.
         if tracking != nil { isCharged = true }
+        // Nothing else resumes reading from a blocked client once the buffer budget has room again.
         if isReadingPaused || isCharged { adjustReading() }
         backlog.trimIfWorkedOff(waitingByteCount: session.bufferedByteCount)
     }
@@ -319,7 +310,6 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     }
 
     private func evict(limitInBytes: Int) {
-        guard !isClosed || lingering != nil else { return }
         backlog.reportEviction(limitInBytes: limitInBytes)
         if let lingering { lingering.cutOff() } else { cutOff() }
     }
@@ -404,6 +394,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             !session.slice.isOver, unannounced.isEmpty
         else { return false }
         deliverOutput()
+        adjustReading()
         countCommands()
         stream.closeAfterFlush()
         return true
@@ -430,6 +421,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let reply = session.takeOutput()
         roster.traffic.count(sent: reply.count)
         stopServing()
+        account.record(BufferHolding())
         lingering = LingeringEnd.begin(stream, after: reply) { [self] in
             lingering = nil
             backlog.close()
@@ -592,12 +584,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         if !isAdvancing, !isAnnouncing { deliverOutput() }
         account.notePush()
         session.releaseMemory(above: roster.keptByteCount)
-        if session.unsentByteCount >= BufferBudget.smallByteCount {
+        if session.buffers.unsentByteCount >= BufferBudget.smallByteCount {
             isCharged = true
             adjustReading()
         }
         // The job that evicts the client may be queued behind thousands of pushes to others.
-        if !isAdvancing, let limitInBytes = account.exceededByteCount { evict(limitInBytes: limitInBytes) }
+        if !isAdvancing { account.evictIfDue() }
     }
 
     private func administer(_ request: AdministrativeRequest) {
@@ -693,19 +685,17 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     }
 
     private func holding(isServed: Bool) -> BufferHolding {
-        let waitingByteCount = session.waitingByteCount
-        let inTransit = isAwaitingDrain || waitingByteCount > transitByteCount ? 0 : waitingByteCount
+        let buffers = session.buffers
+        let waitingByteCount = buffers.waitingByteCount
+        // Any client that pipelines has some requests behind its unread replies.
+        let isBacklog = waitingByteCount > (isAwaitingDrain ? BufferHolding.largeByteCount : transitByteCount)
+        let inTransit = isBacklog ? 0 : waitingByteCount
         var holding = BufferHolding(
-            input: inTransit + session.pipelinedByteCount + awaitedByteCount,
-            backlog: waitingByteCount - inTransit + session.unsentByteCount + (tracking?.byteCount ?? 0),
+            input: inTransit + buffers.pipelinedByteCount + awaitedByteCount,
+            backlog: waitingByteCount - inTransit + buffers.unsentByteCount + (tracking?.byteCount ?? 0),
             moved: receivedByteCount, isServed: isServed)
         holding.missingByteCount = session.missingByteCount
-        if holding.hasLargeInput, case let byteCount = session.answerByteCount,
-            byteCount >= BufferHolding.largeByteCount
-        {
-            holding.answerByteCount = byteCount
-            holding.inputByteCount -= byteCount
-        }
+        holding.answerByteCount = buffers.answerByteCount
         return holding
     }
 
