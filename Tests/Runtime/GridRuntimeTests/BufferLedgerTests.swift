@@ -100,7 +100,7 @@ struct BufferLedgerTests {
     @Test("Requests that do not fit are received one at a time, in the order in which they began")
     func line() {
         var node = Node()
-        for client in ["a", "b", "c"] { node.record(client, input: 1, missing: 14) }
+        for client in ["a", "b", "c"] { node.record(client, missing: 15) }
         #expect(["a", "b", "c"].map { node.admits($0) } == [true, false, false])
 
         node.record("a", input: 45, isServed: true)
@@ -125,7 +125,9 @@ struct BufferLedgerTests {
         node.record("next", input: 1, missing: 14, isServed: true)
         #expect(["stopped", "next"].map { node.admits($0) } == [true, false])
 
-        #expect(node.evictions(after: 150) == [])
+        #expect(node.evictions(after: 500) == [])
+        #expect([node.admits("next")] == [false])
+        #expect(node.evictions(after: 50) == [])
         #expect([node.admits("next")] == [true])
     }
 }

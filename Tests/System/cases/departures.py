@@ -103,8 +103,8 @@ def leave_while_blocked(stage: Stage) -> None:
     node = cluster.nodes[0]
     writer = stage.client(node)
     for ending in (Ending.CLOSE, Ending.RESET, Ending.HALF_CLOSE):
-        # The node stops reading before the end of the longer pipeline.
-        for count in (1, 8_500):
+        # The node stops reading before the end of the longer pipeline, whose rest fits into its socket.
+        for count in (1, 7_000):
             taken = lost = 0
             for _ in range(stage.vary(4)):
                 (queue, *keys), link = _new_keys(1 + count), Link(node.port("resp"))

@@ -8,7 +8,9 @@ extension CommandSession {
         }
     }
 
-    package var buffers: SessionBuffers { SessionBuffers(parser, pipeline, client, heldPushes) }
+    package var buffers: SessionBuffers {
+        mutating get { SessionBuffers(parser, pipeline, client, heldPushes) }
+    }
 
     /// About how many bytes of the partly received request are still to come.
     package var missingByteCount: Int { parser.missingByteCount }

@@ -34,6 +34,9 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         case afterRequests
     }
 
+    /// Larger replies are handed to the stream whole, which sends them over several iterations.
+    private static var copiedByteCount: Int { 256 << 10 }
+
     private let stream: TCPStream
     private let backlog: ClientBacklog
     private let account: ClientAccount
@@ -604,8 +607,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     /// Hands the replies to the stream, which sends them at the end of the iteration, or at once when no more will follow.
     @inline(__always)
     private func deliverOutput(atOnce: Bool = false) {
-        guard session.outputByteCount <= TCPStream.sentByteCountPerTurn else { return deliverLargeOutput() }
-        let isSent = pass(session.output, atOnce: atOnce)
+        guard let isSent = pass(session.output, atOnce: atOnce) else { return deliverLargeOutput() }
         session.forgetOutput()
         if !isSent, !isAwaitingDrain { isAwaitingDrain = backlog.holdsRequestsBack() }
     }
@@ -618,9 +620,10 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         if !isAwaitingDrain { isAwaitingDrain = backlog.holdsRequestsBack() }
     }
 
-    /// Writes the replies to the stream; returns `true` if none of them remains queued.
+    /// Writes the replies to the stream; returns `true` if none of them remains queued, and `nil` if they are too large to copy.
     @inline(__always)
-    private func pass(_ replies: Span<UInt8>, atOnce: Bool) -> Bool {
+    private func pass(_ replies: Span<UInt8>, atOnce: Bool) -> Bool? {
+        guard replies.count <= Self.copiedByteCount else { return nil }
         roster.traffic.count(sent: replies.count)
         if atOnce { return stream.send(replies) }
         stream.write(replies)

@@ -25,6 +25,12 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
 
         var isStalled: Bool { idleReviewCount >= BufferLedger.stalledReviewCount }
 
+        /// The more of a request has arrived, the longer its room is kept, because that part would become backlog.
+        var isHesitant: Bool {
+            isStalled
+                || idleReviewCount >= BufferLedger.hesitantReviewCount + holding.inputByteCount / (128 << 10)
+        }
+
         /// A client that waits for the node is evicted only if it holds far more than the others.
         var rank: Int { holding.isServed ? sums.backlog / 4 : sums.backlog }
 
@@ -37,7 +43,7 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
             }
             sums.answers = holding.answerByteCount
             // Room is reserved for the rest of a request, for as long as it keeps coming.
-            let isComing = isAdmitted && idleReviewCount < BufferLedger.hesitantReviewCount
+            let isComing = isAdmitted && !isHesitant
             let inputByteCount = holding.inputByteCount + (isComing ? holding.missingByteCount : 0)
             if inputByteCount >= BufferHolding.largeByteCount {
                 if peakByteCount == nil || isFirstInLine {
@@ -74,7 +80,7 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
     /// A client that has moved less than this in `stalledReviewCount` reviews has stalled.
     private static var progressByteCount: Int { 32 << 10 }
     private static var stalledReviewCount: Int { 20 }
-    /// After so many reviews without progress, a client loses its place in line and its reserved room.
+    /// After so many reviews without progress, a client that has sent little loses its place in line and its reserved room.
     private static var hesitantReviewCount: Int { 3 }
     private static var crowdedReviewCount: Int { 60 }
 
@@ -140,7 +146,7 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
         for (client, entry) in entries where !entry.holding.isServed && !entry.isStalled {
             change(client) { $0.idleReviewCount += 1 }
         }
-        if let first = line.first, entries[first]?.idleReviewCount ?? 0 >= Self.hesitantReviewCount {
+        if let first = line.first, entries[first]?.isHesitant == true {
             leaveLine(first)
         }
         crowdedCount = isCrowded ? crowdedCount + 1 : 0
@@ -166,7 +172,9 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
 
     private mutating func joinLine(_ client: Client) {
         guard entries[client]?.peakByteCount == nil else { return }
-        line.append(client)
+        // A client that has lost its place halfway comes next, so that such parts do not pile up.
+        let isHalfway = entries[client]?.holding.inputByteCount ?? 0 >= 1 << 20
+        line.insert(client, at: isHalfway ? min(1, line.count) : line.count)
         change(client) { [isFirst = line.count == 1] entry in
             (entry.peakByteCount, entry.isFirstInLine) = (entry.holding.inputByteCount, isFirst)
         }

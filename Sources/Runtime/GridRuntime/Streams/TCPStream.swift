@@ -60,7 +60,7 @@ package final class TCPStream: @unchecked Sendable {
     package var place: ConnectionAllowance.Place?
 
     /// How much is sent before the loop serves other sockets, so that a large transfer does not delay a probe.
-    package static var sentByteCountPerTurn: Int { 256 * 1024 }
+    static let sentByteCountPerTurn = 256 * 1024
 
     /// The number of queued bytes at which a paused producer may resume.
     @safe @exclusivity(unchecked) package var lowWaterMark = 64 * 1024 {
@@ -210,7 +210,7 @@ package final class TCPStream: @unchecked Sendable {
 
     /// Sends bytes without copying them if no output is queued, and queues the rest; returns whether all were sent.
     ///
-    /// It is meant for at most ``sentByteCountPerTurn`` bytes.
+    /// It is meant for at most 256 KiB, because the loop serves nothing else meanwhile.
     package func send(_ bytes: Span<UInt8>) -> Bool {
         loop.assertCurrent()
         var byteCount = 0
