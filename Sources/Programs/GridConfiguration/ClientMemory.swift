@@ -3,7 +3,7 @@ package struct ClientMemory: Hashable, Sendable {
     /// What the process needs beside 1.1 times its memory limit.
     private static let programByteCount = 48 << 20
     /// How many copies of large values a node holds while clients and peers transfer them.
-    private static let transitValueCount = 8
+    private static let transitValueCount = 10
 
     private let containerByteCount: Int?
     /// `resp.max_backlog_mb`, if the operator has set it.

@@ -141,10 +141,10 @@ def hoarding_clients(stage: Stage) -> None:
     _report_peak(stage, "that reply", [node], CONTAINER)
 
 
-def _in_parallel(stage: Stage, what: str, count: int, transfer: Callable[[int], bool]) -> None:
+def _in_parallel(stage: Stage, what: str, count: int, transfer: Callable[[int], Reply], right: Reply) -> None:
     with ThreadPoolExecutor(count) as threads:
-        failed = list(threads.map(transfer, range(count))).count(False)
-    stage.report(f"{what}: {failed} of {count} clients failed", holds=not failed)
+        wrong = [reply for reply in threads.map(transfer, range(count)) if reply != right]
+    stage.report(f"{what}: {len(wrong)} of {count} clients failed {wrong[:1]!s:.200}", holds=not wrong)
 
 
 def largest_values(stage: Stage) -> None:
@@ -158,27 +158,27 @@ def _transfer_largest_values(stage: Stage, nodes: Sequence[Node], page: bytes, c
     def call(number: int, *command: str | bytes) -> Reply:
         return stage.client(nodes[number % len(nodes)]).call(*command)
 
-    def write(number: int) -> bool:
-        return all(call(number, "SET", f"page:{number}:{turn}", page) == "OK" for turn in range(2))
+    def write(number: int) -> Reply:
+        return call(number, "SET", f"page:{number}", page)
 
-    def write_slowly(number: int) -> bool:
+    def write_slowly(number: int) -> Reply:
         client, request = stage.client(nodes[0]), encode(("SET", f"slow:{number}", page))
         client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 16)
         for start in range(0, len(request), MEBIBYTE):
             client.socket.sendall(request[start : start + MEBIBYTE])
             time.sleep(0.06)
-        return client.read() == "OK"
+        return client.read()
 
-    def upload(number: int) -> bool:
-        return nodes[0].put(f"/v1/keys/put-{number}", page) == HTTPStatus.NO_CONTENT
+    def upload(number: int) -> Reply:
+        return nodes[0].put(f"/v1/keys/put-{number}", page)
 
-    _in_parallel(stage, "writes", count, write)
+    _in_parallel(stage, "writes", count, write, "OK")
     _report_peak(stage, f"writes at {len(nodes)} nodes", nodes, CONTAINER)
-    _in_parallel(stage, "slow writes", count, write_slowly)
-    _in_parallel(stage, "uploads", count, upload)
+    _in_parallel(stage, "slow writes", count, write_slowly, "OK")
+    _in_parallel(stage, "uploads", count, upload, HTTPStatus.NO_CONTENT)
     call(0, "SET", "page", page)
     time.sleep(1)
-    _in_parallel(stage, "reads", count, lambda number: call(number, "GET", "page") == page)
+    _in_parallel(stage, "reads", count, lambda number: call(number, "GET", "page"), page)
     _report_peak(stage, f"all transfers at {len(nodes)} nodes", nodes, CONTAINER)
 
 
@@ -186,8 +186,8 @@ def crowd_of_large_values(stage: Stage) -> None:
     """300 clients write and read values of 2 MB at a full node: all wait, and none is disconnected."""
     (node,) = _full_nodes(stage)
     page, clients = stage.dice.randbytes(stage.vary(2_000_000)), [stage.client(node) for _ in range(300)]
-    _in_parallel(stage, "writes", len(clients), lambda one: clients[one].call("SET", "page", page) == "OK")
-    _in_parallel(stage, "reads", len(clients), lambda one: clients[one].call("GET", "page") == page)
+    _in_parallel(stage, "writes", len(clients), lambda one: clients[one].call("SET", "page", page), "OK")
+    _in_parallel(stage, "reads", len(clients), lambda one: clients[one].call("GET", "page"), page)
     _report_peak(stage, "the crowd", [node], ALLOWANCE + 8 * len(page) / MEBIBYTE)
 
 

@@ -69,6 +69,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     @safe @exclusivity(unchecked) private var awaitedByteCount = 0
     @safe @exclusivity(unchecked) private var hasYielded = false
     private var isReadingPaused = false
+    /// Whether input has left the kernel, and has not reached the session yet.
+    private var isReceiving = false
     /// Whether the session's buffers count against the node's budget.
     @safe @exclusivity(unchecked) private var isCharged = false
     /// Whether reading is paused until the buffers of other clients shrink.
@@ -151,13 +153,20 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         roster.traffic.count(received: bytes.count)
         receivedByteCount += bytes.count
         let now = replica.wall
-        guard now < clearedUntil else { return buffer(bytes) }
+        guard now < clearedUntil || mayTakeInput(at: now) else { return buffer(bytes) }
         followBudget()
         guard session.receive(bytes, at: now, using: replica), !administration.lines.isStirring
         else { return advance() }
         deliverOutput(atOnce: true)
         if !session.wokenOutboxes.isEmpty { wakeOutboxes() }
         countCommands()
+    }
+
+    @inline(never)
+    private func mayTakeInput(at now: WallTime) -> Bool {
+        isReceiving = true
+        defer { isReceiving = false }
+        return mayProceed(at: now) && !isAwaitingDrain
     }
 
     @inline(never)
@@ -175,7 +184,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     /// Holds back the requests that have waited through a stall, until it is known whether their client is still there.
     func doubtInput(after stall: Stall) {
         let hasRequests =
-            session.bufferedByteCount > 0 || session.hasRequestsUnderWay || stream.hasWaitingInput
+            isReceiving || session.bufferedByteCount > 0 || session.hasRequestsUnderWay
+            || stream.hasWaitingInput
         if hasRequests, stall.hasAged(inputAfter: stream.silence) { beginQuarantine() }
     }
 
