@@ -144,7 +144,7 @@ extension EventLoop {
 @safe final class HTTPLibrary: @unchecked Sendable {
     // `@unchecked Sendable`: `isDue` is atomic, and every other use happens on the loop's thread.
 
-    /// The entrance limits the connections. The library's own limit only leaves room for those that it has yet to clean up.
+    /// Far above the limit that the entrance enforces, to leave room for connections that the library has yet to clean up.
     private static let connectionCount: UInt32 = 1_024
 
     private let loop: EventLoop
