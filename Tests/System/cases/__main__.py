@@ -13,6 +13,7 @@ from Tests.System.cases import (
     commands,
     departures,
     eviction,
+    fields,
     large_collections,
     membership,
     notices,
@@ -20,6 +21,7 @@ from Tests.System.cases import (
     reads_after_notices,
     replicas,
     scripts,
+    settings,
     suspend,
 )
 from Tests.System.cases.stage import Stage
@@ -76,6 +78,12 @@ CASES = {
         clients.publish_count,
         clients.clear_by_keys,
         clients.field_expiry,
+        fields.large_fields_expire,
+        fields.many_fields_expire,
+        fields.fields_under_clock_step,
+        fields.hash_after_its_fields,
+        fields.watch_expiring_field,
+        settings.limits_in_order,
         clients.sentinel_users,
         clients.first_replies,
         binary_keys.binary_keys,
