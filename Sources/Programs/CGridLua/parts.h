@@ -14,6 +14,7 @@ struct run {
     // The reply of the latest command. It is here so that it is freed, however the script ends.
     cgrid_lua_buffer answer;
     size_t memory;
+    size_t memory_limit;
     // The nanoseconds that count towards the limit, up to when `began` was read.
     size_t duration;
     // By the clock on the wall, or by that of the processor once the run `is_timed`.

@@ -7,7 +7,7 @@
 #define MAXIMUM_DEPTH 128
 
 static void append(lua_State *lua, struct run *run, const void *bytes, size_t count) {
-    if (count > CGRID_LUA_MEMORY_LIMIT - run->reply->count || !cgrid_lua_append(run->reply, bytes, count)) {
+    if (count > run->memory_limit - run->reply->count || !cgrid_lua_append(run->reply, bytes, count)) {
         end_script(lua, CGRID_LUA_TOO_BIG);
     }
 }

@@ -89,7 +89,7 @@ static void *allocate(void *context, void *old, size_t old_size, size_t new_size
         return NULL;
     }
     if (new_size > old_size) {
-        if (new_size - old_size > CGRID_LUA_MEMORY_LIMIT - run->memory) return NULL;
+        if (new_size - old_size > run->memory_limit - run->memory) return NULL;
         // Texts can be chosen so that Lua takes long to find out that it does not have one yet.
         if (has_to_end(run, 50 + new_size / 16)) return NULL;
     }
@@ -296,7 +296,7 @@ static int has_kept_key;
 static void close_kept(struct kept_state *kept) {
     if (!kept->lua) return;
     const cgrid_lua_task task = {0};
-    struct run run = {.task = &task, .memory = kept->memory};
+    struct run run = {.task = &task, .memory = kept->memory, .memory_limit = CGRID_LUA_MEMORY_LIMIT};
     lua_setallocf(kept->lua, allocate, &run);
     lua_close(kept->lua);
     *kept = (struct kept_state){0};
@@ -347,6 +347,7 @@ static struct run begin_run(const cgrid_lua_task *task, size_t duration, cgrid_l
     size_t now = nanoseconds(CLOCK_MONOTONIC);
     return (struct run){
         .task = task, .reply = reply, .duration = duration, .began = now, .random = task->seed,
+        .memory_limit = task->memory_limit > KEPT_MEMORY ? task->memory_limit : CGRID_LUA_MEMORY_LIMIT,
         .next_look = now + (duration < time_limit(task) ? UNTIMED_DURATION : 0)};
 }
 
@@ -354,7 +355,7 @@ static struct run begin_run(const cgrid_lua_task *task, size_t duration, cgrid_l
 static int end_run(struct run *run) {
     cgrid_lua_free(&run->answer);
     if (run->outcome == CGRID_LUA_TOO_LONG) name_limit(run, run->task->time_limit_in_milliseconds, "milliseconds");
-    if (run->outcome == CGRID_LUA_TOO_BIG) name_limit(run, CGRID_LUA_MEMORY_LIMIT, "bytes of memory");
+    if (run->outcome == CGRID_LUA_TOO_BIG) name_limit(run, (int)run->memory_limit, "bytes of memory");
     if (run->outcome == CGRID_LUA_TOO_BUSY) name_limit(run, CGRID_LUA_INSTRUCTION_LIMIT, "instructions");
     return run->outcome;
 }

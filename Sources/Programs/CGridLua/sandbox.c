@@ -70,7 +70,7 @@ static int repeat_text(lua_State *lua) {
         lua_pushliteral(lua, "");
         return 1;
     }
-    if ((size_t)times > CGRID_LUA_MEMORY_LIMIT / count) return end_script(lua, CGRID_LUA_TOO_BIG);
+    if ((size_t)times > run_of(lua)->memory_limit / count) return end_script(lua, CGRID_LUA_TOO_BIG);
     size_t total = count * (size_t)times;
     char *repeated = lua_newuserdata(lua, total);
     memcpy(repeated, text, count);

@@ -133,6 +133,7 @@ package final class RESPServer: ClientPort {
             users: users, replica: node.replica, clock: MicrosecondClock { SystemClock().wallInMicroseconds },
             receiverCount: { [channels] in channels.receiverCount(of: $0) + reports.receiverCount(of: $0) })
         facilities.hostScripts(configuration.session)
+        node.replica.clients.maximumAnswerByteCount = configuration.session.maximumReplyByteCount
         let administration = Administration(
             node: node, configuration: configuration, boundAddress: address, counters: counters,
             channels: channels, reports: reports, facilities: facilities)

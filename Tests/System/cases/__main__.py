@@ -72,6 +72,7 @@ CASES = {
         client_memory.stuck_subscribers,
         client_memory.stuck_listeners,
         client_memory.hoarding_clients,
+        client_memory.long_replies,
         client_memory.largest_values,
         client_memory.crowd_of_large_values,
         client_memory.long_pipeline,

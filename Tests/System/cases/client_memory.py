@@ -141,6 +141,30 @@ def hoarding_clients(stage: Stage) -> None:
     _report_peak(stage, "that reply", [node], CONTAINER)
 
 
+def long_replies(stage: Stage) -> None:
+    """Transactions and scripts would return 600 MB from nodes in containers of 256 MiB: they get errors."""
+    page = stage.dice.randbytes(stage.vary(3_000_000))
+    doubling = "local s = redis.call('get', KEYS[1]) for i = 1, 8 do s = s .. s end return s"
+    for count in (1, 3):
+        nodes = _full_nodes(stage, count, has_default_limit=True)
+        keys = [f"page:{number}" for number in range(8)]
+        loads: dict[str, list[Command]] = {
+            "reads of one key": [("GET", keys[0])] * 200,
+            "reads of several keys": [("GET", key) for key in keys] * 25,
+            "reads beside a script": [("EVAL", "return 1", 0), *[("GET", keys[0])] * 200],
+            "reads of a hash": [("HGETALL", "hash")] * 200,
+            "a greedy script": [("EVAL", doubling, 1, keys[0])],
+        }
+        for name, commands in loads.items():
+            client = stage.client(stage.dice.choice(nodes))
+            client.perform([("HSET", "hash", "page", page), *(("SET", key, page) for key in keys)])
+            reply = client.pipeline([("MULTI",), *commands, ("EXEC",)])[-1]
+            parts = reply if isinstance(reply, list) else [reply]
+            is_refused = any(isinstance(part, ErrorReply) for part in parts)
+            stage.report(f"{name}: {'' if is_refused else 'not '}refused", holds=is_refused)
+            _report_peak(stage, name, nodes, CONTAINER)
+
+
 def _in_parallel(stage: Stage, what: str, count: int, transfer: Callable[[int], Reply], right: Reply) -> None:
     with ThreadPoolExecutor(count) as threads:
         wrong = [reply for reply in threads.map(transfer, range(count)) if reply != right]

@@ -2,6 +2,7 @@ private import GridCollections
 package import GridIdentity
 package import GridReplication
 package import GridVersioning
+private import Synchronization
 
 /// The state that members exchange about serving Redis clients; usable from any thread.
 ///
@@ -16,6 +17,13 @@ package final class ClientService: Sendable {
     }
 
     private let state = Locked(State())
+    private let answerLimit = Atomic(SlotTransaction.maximumAnswerByteCount)
+
+    /// The limit on the bytes of values that a transaction of this node's own clients returns.
+    package var maximumAnswerByteCount: Int {
+        get { answerLimit.load(ordering: .relaxed) }
+        set { answerLimit.store(newValue, ordering: .relaxed) }
+    }
 
     /// Where clients reach this node, if it serves any.
     package var address: NodeAddress? {

@@ -143,7 +143,7 @@ struct ForwardedRequestExecutor: Sendable {
                 } ?? false
             let limit =
                 forwarded.isForUser
-                ? SlotTransaction.maximumAnswerByteCount : store.configuration.maximumValueByteCount
+                ? replica.clients.maximumAnswerByteCount : store.configuration.maximumValueByteCount
             let executor = TransactionExecutor(
                 replica: replica, executionGuard: executionGuard, wall: now.wall,
                 maximumAnswerByteCount: limit)

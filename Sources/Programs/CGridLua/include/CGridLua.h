@@ -45,6 +45,8 @@ typedef struct {
     // Of Redis, as scripts are told: three numbers with points between them.
     const char *redis_version;
     int time_limit_in_milliseconds;
+    // What a script may take, its reply included, or zero for `CGRID_LUA_MEMORY_LIMIT`. It must exceed what a kept state holds.
+    size_t memory_limit;
     cgrid_lua_command command;
     void *context;
 } cgrid_lua_task;

@@ -48,10 +48,10 @@ extension ScriptCall {
 
     /// Runs the script that was read from `bytes`, and adds its processor time to `nanoseconds`.
     ///
-    /// `carryOut` returns `false` to interrupt it.
+    /// `carryOut` returns `false` to interrupt it. A node that has to keep its replies short gives the script less memory too.
     func run(
         _ bytes: Span<UInt8>, speaking version: RESPVersion, as redisVersion: String, seed: UInt64,
-        timeLimitInMilliseconds: Int32, nanoseconds: inout Int,
+        timeLimitInMilliseconds: Int32, maximumReplyByteCount: Int, nanoseconds: inout Int,
         replyingTo writer: inout RESPWriter, carryOut: (Command) -> Bool
     ) -> Outcome {
         var reply = unsafe cgrid_lua_buffer()
@@ -66,6 +66,8 @@ extension ScriptCall {
                             Int32(version.rawValue), redisVersion, seed
                         )
                         unsafe task.time_limit_in_milliseconds = timeLimitInMilliseconds
+                        unsafe task.memory_limit = min(
+                            max(maximumReplyByteCount, 8 << 20), CGRID_LUA_MEMORY_LIMIT)
                         unsafe task.context = UnsafeMutableRawPointer(caller)
                         return unsafe cgrid_lua_run(&task, &nanoseconds, &reply)
                     }
@@ -91,6 +93,7 @@ extension ScriptCall {
                     arguments: texts.baseAddress?.advanced(by: keyCount),
                     argument_count: textCount - keyCount,
                     seed: 0, protocol_version: 0, redis_version: nil, time_limit_in_milliseconds: 0,
+                    memory_limit: 0,
                     command: { context, arguments, count, speaksThree, weight, reply in
                         guard let context = unsafe context, let weight = unsafe weight,
                             let reply = unsafe reply

@@ -23,6 +23,7 @@ struct ScriptInterpreter: Sendable {
             bytes, speaking: replies.version, as: client.configuration.advertisedRedisVersion,
             seed: client.random.next(),
             timeLimitInMilliseconds: client.configuration.scriptTimeLimitInMilliseconds,
+            maximumReplyByteCount: client.configuration.maximumReplyByteCount,
             nanoseconds: &nanoseconds, replyingTo: &replies
         ) { command in
             command.spell(into: &request)

@@ -166,7 +166,7 @@ extension Transaction {
     /// Returns a transaction that runs the queued commands on copies of `keys`, unless a watched key has changed.
     func optimisticTransaction(of keys: [[UInt8]]) -> OptimisticTransaction {
         OptimisticTransaction(of: keys + watchedKeys.map(\.key), watching: watchedKeys) {
-            workspace, original in
+            (workspace, original) throws(CommandError) in
             var client = original
             defer { (original.reply, original.scriptNanoseconds) = (client.reply, client.scriptNanoseconds) }
             defer { original.random = client.random }
@@ -181,6 +181,13 @@ extension Transaction {
                 } catch {
                     client.reply.writeError(error.message)
                 }
+                let maximum = client.configuration.maximumReplyByteCount
+                guard client.reply.byteCount > maximum else { continue }
+                // The error replaces the replies so far; nothing has been committed.
+                client.reply = RESPWriter(version: client.reply.version)
+                throw CommandError(
+                    "ERR the replies of the transaction exceed the limit of \(maximum) bytes; nothing was done"
+                )
             }
         }
     }

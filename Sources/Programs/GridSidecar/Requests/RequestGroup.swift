@@ -80,7 +80,7 @@ final class RequestGroup: @unchecked Sendable {
             let index = begunCount
             begunCount += 1
             keyCount += requests[index].keyCount
-            if valueByteCount > reading.maximumByteCount, case .read = requests[index] {
+            if valueByteCount > reading.maximumByteCount, requests[index].onlyReads {
                 let maximum = reading.maximumByteCount
                 receive(.failed(.valueTooLarge(byteCount: valueByteCount, maximum: maximum)), at: index)
             } else if let answer = node.performLocally(requests[index], part: reading.part, at: wall) {
@@ -106,7 +106,7 @@ final class RequestGroup: @unchecked Sendable {
     }
 
     private func receive(_ answer: CacheAnswer, at index: Int) {
-        if case .found(let entry) = answer { valueByteCount += entry.value.count }
+        valueByteCount += answer.valueByteCount
         answers[index] = answer
         answeredCount += 1
     }
@@ -115,5 +115,16 @@ final class RequestGroup: @unchecked Sendable {
 extension CacheRequest {
     fileprivate var keyCount: Int {
         if case .transaction(let transaction, _) = self { transaction.steps.count } else { 1 }
+    }
+}
+
+extension CacheRequest {
+    /// Whether it neither changes nor locks anything, so that it can be refused at any moment.
+    fileprivate var onlyReads: Bool {
+        if case .transaction(let transaction, _) = self, transaction.locking != nil {
+            false
+        } else {
+            !isUpdate
+        }
     }
 }
