@@ -52,6 +52,8 @@ struct LayoutRun {
         for _ in 0..<200 where !choices.isAtEnd && budget > 0 {
             let (step, key) = (choices.one(of: Step.allCases), choices.one(of: Self.keys))
             let owner = owners[choices.number(below: 4) == 3 ? 1 : 0]
+            // Copies of one version agree only from its time on: a merge ignores the fields that had expired by then.
+            now = max(now, HybridTimestamp(packed: stamp.packed + 256).wall)
             take(step, on: key, at: owner)
             owner.check(key, at: now)
             budget -= (owner.expected(key, at: now)?.count ?? 0) * 64
