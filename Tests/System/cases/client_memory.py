@@ -150,7 +150,7 @@ def long_replies(stage: Stage) -> None:
         keys = [f"page:{number}" for number in range(8)]
         loads: dict[str, list[Command]] = {
             "reads of one key": [("GET", keys[0])] * 200,
-            "reads of several keys": [("GET", key) for key in keys] * 25,
+            "reads of several keys": [("GET", key) for key in keys * 25],
             "reads beside a script": [("EVAL", "return 1", 0), *[("GET", keys[0])] * 200],
             "reads of a hash": [("HGETALL", "hash")] * 200,
             "a greedy script": [("EVAL", doubling, 1, keys[0])],
