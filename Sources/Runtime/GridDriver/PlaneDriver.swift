@@ -95,15 +95,21 @@ package final class PlaneDriver: @unchecked Sendable {
     /// Executes a request, and calls `completion` on this thread, at once if this node can answer by itself.
     ///
     /// `part` is the part of the value that a read needs. While too many requests are in flight, this one waits at the `RequestGate`.
+    /// It also waits while `admits` refuses the size of its value, which is zero until an owner has told it.
     package func perform(
         _ request: CacheRequest, part: ValuePart = .whole, tracedBy trace: TraceContext? = nil,
-        isUrgent: Bool = false, _ completion: @escaping (CacheAnswer) -> Void
+        isUrgent: Bool = false, admittedBy admits: ((_ byteCount: Int) -> Bool)? = nil,
+        _ completion: @escaping (CacheAnswer) -> Void
     ) {
-        begin(Call(request, part: part, trace: trace, isUrgent: isUrgent, on: self, completion))
+        let call = Call(request, part: part, trace: trace, isUrgent: isUrgent, on: self, completion)
+        call.admits = admits
+        begin(call)
     }
 
     fileprivate func begin(_ call: Call) {
-        guard !lacksBuffers(for: call.size) else { return awaitBuffers { [self] in begin(call) } }
+        guard !lacksBuffers(for: call.size), driver == nil || call.admits?(call.size.byteCount) ?? true else {
+            return awaitBuffers { [self] in begin(call) }
+        }
         var waiter = Waiter(receiver: call, ticket: 0, isUpdate: call.request.isUpdate)
         if driver != nil, !call.request.usesLocks {
             let byteCount = call.request.byteCount + call.size.byteCount
@@ -295,6 +301,7 @@ private final class Call: AnswerReceiver {
     let part: ValuePart
     let trace: TraceContext?
     let isUrgent: Bool
+    var admits: ((Int) -> Bool)?
     private(set) var size = RequestSize.unknown
     private let plane: PlaneDriver
     private let completion: (CacheAnswer) -> Void

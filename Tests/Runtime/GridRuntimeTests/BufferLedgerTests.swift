@@ -130,4 +130,28 @@ struct BufferLedgerTests {
         #expect(node.evictions(after: 50) == [])
         #expect([node.admits("next")] == [true])
     }
+
+    @Test("Commands whose values exceed the limit together finish one at a time")
+    func answers() {
+        var node = Node()
+        func read(_ client: String, _ mebibytes: Int) {
+            var holding = BufferHolding(isServed: true)
+            holding.answerByteCount = mebibytes * Self.mebibyte
+            node.ledger.record(holding, of: client)
+        }
+        func admitted() -> [String] { ["a", "b", "c"].filter { node.ledger.admitsReads(of: $0) } }
+
+        for client in ["a", "b", "c"] { read(client, 5) }
+        #expect(admitted() == ["a", "b", "c"])
+        for client in ["a", "b", "c"] { read(client, 9) }
+        #expect(admitted() == ["a"])
+        #expect(node.evictions(after: 5_000) == [])
+
+        // The next command of the same client waits for its turn.
+        read("a", 1)
+        #expect([node.ledger.admitsReads(of: "b")] == [true])
+        #expect(admitted() == ["b"])
+        node.ledger.remove("b")
+        #expect(admitted() == ["a", "b", "c"])
+    }
 }

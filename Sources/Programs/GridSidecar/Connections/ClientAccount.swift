@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridRuntime
 
 /// Reports what one connection buffers to the node's ``GridRuntime/BufferBudget`` and its ledger.
@@ -17,6 +18,10 @@ final class ClientAccount {
     private let account: ClientBuffers.Account
     /// What the session holds.
     private var session = BufferHolding()
+    private var commandValueByteCount = 0
+    /// When reads were last refused; one command may have hundreds that ask in the same iteration.
+    private var refusedAt: Instant?
+    private var isClosed = false
     /// Whether the stream's output has grown while the client was not reading.
     private var isOutputBacklog = false
     private var isRecorded = false
@@ -47,6 +52,8 @@ final class ClientAccount {
     func record(_ session: BufferHolding? = nil) {
         self.session = session ?? self.session
         var holding = self.session
+        holding.answerByteCount += commandValueByteCount
+        if commandValueByteCount > 0 { holding.isServed = true }
         share.set(stream.heldByteCount, in: stream.loop.ration.budget)
         let unreadByteCount = share.byteCount
         if unreadByteCount == 0 { isOutputBacklog = false }
@@ -61,6 +68,12 @@ final class ClientAccount {
         guard holding.byteCount >= BufferBudget.smallByteCount else { return clear() }
         isRecorded = true
         exceededByteCount = account.record(holding) ?? exceededByteCount
+    }
+
+    /// Records the ``CommandValues``.
+    func record(commandValueByteCount: Int) {
+        self.commandValueByteCount = commandValueByteCount
+        if !isClosed { record() }
     }
 
     /// Notes that the stream's output may have grown or shrunk.
@@ -86,9 +99,21 @@ final class ClientAccount {
     /// Returns whether more of a large request may be read; if not, ask again soon.
     func admitsInput() -> Bool { account.admitsInput() }
 
+    /// Returns whether a command with large values may read more; if not, ask again soon.
+    func admitsReads() -> Bool {
+        guard !isClosed else { return true }
+        guard refusedAt != stream.loop.now else { return false }
+        guard !account.admitsReads() else { return true }
+        refusedAt = stream.loop.now
+        return false
+    }
+
+    /// Returns whether the pipeline may begin more requests; if not, ask again soon.
+    func admitsDispatch() -> Bool { session.answerByteCount < BufferHolding.largeByteCount || admitsReads() }
+
     /// Ends the charges of a connection that has closed.
     func close() {
-        onEvicted = nil
+        (onEvicted, isClosed) = (nil, true)
         share.set(0, in: stream.loop.ration.budget)
         clear()
     }

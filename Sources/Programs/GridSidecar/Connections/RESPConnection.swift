@@ -40,6 +40,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private let stream: TCPStream
     private let backlog: ClientBacklog
     private let account: ClientAccount
+    private lazy var commandValues = CommandValues(in: account)
     private let claim = ReadTurns.Claim()
     private let budget: BufferBudget
     private let plane: PlaneDriver
@@ -449,6 +450,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     }
 
     private func dispatch(at now: WallTime) {
+        if isCharged, !account.admitsDispatch() { return throttle() }
         let trackedKeys = administration.trackedKeys
         guard trackedKeys.isInUse else {
             return plane.perform(for: self) { session.offerRequests(to: $0) }
@@ -470,6 +472,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         }
     }
 
+    @inline(never)
+    private func throttle() {
+        session.isThrottled = true
+        _ = plane.loop.schedule(after: ClientBuffers.retryInterval) { [self] in if $0 { resumeRequests() } }
+    }
+
     /// Answers come in batches, so the session goes on once at the end of the iteration.
     func receive(_ answer: consuming CacheAnswer, for ticket: Int) {
         guard !isClosed, session.resume(with: answer, for: ticket), !isAdvancing, !isDue else { return }
@@ -485,9 +493,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let events = administration.facilities.keyEvents.watchesRequests ? session.events : nil
         for request in requests { administration.trackedKeys.note(request, at: now) }
         awaitedByteCount = requests.reduce(0) { $0 + $1.byteCount }
-        let reading = RequestGroup.Reading(part: session.awaitedPart, maximumByteCount: maximumReplyByteCount)
+        commandValues.begin(requests, ofCommand: session.commandCount)
+        let reading = RequestGroup.Reading(
+            part: session.awaitedPart, maximumByteCount: maximumReplyByteCount, values: commandValues)
         RequestGroup.perform(requests, reading, on: plane, of: node, at: now) { [self] answers in
             awaitedByteCount = 0
+            commandValues.release()
             // Tracking clients and keyspace subscribers are notified of a change even if its writer has disconnected.
             note(requests, answers, as: events)
             guard !isClosed else { return }

@@ -17,6 +17,7 @@ final class RequestGroup: @unchecked Sendable {
         let part: ValuePart
         /// Once the values exceed this, the remaining reads fail, because a command may name a long value a million times.
         let maximumByteCount: Int
+        let values: CommandValues
     }
 
     /// The most keys whose requests are started in one turn, and the most that are in flight together.
@@ -97,7 +98,8 @@ final class RequestGroup: @unchecked Sendable {
 
     private func ask(_ index: Int) {
         pendingKeyCount += requests[index].keyCount
-        plane.perform(requests[index], part: reading.part) { [self] answer in
+        let admits = requests[index].onlyReads ? reading.values.admitsRead : nil
+        plane.perform(requests[index], part: reading.part, admittedBy: admits) { [self] answer in
             pendingKeyCount -= requests[index].keyCount
             receive(answer, at: index)
             // If the answer came synchronously, the running `beginMore()` continues by itself.
@@ -107,6 +109,7 @@ final class RequestGroup: @unchecked Sendable {
 
     private func receive(_ answer: CacheAnswer, at index: Int) {
         valueByteCount += answer.valueByteCount
+        reading.values.add(byteCount: answer.valueByteCount)
         answers[index] = answer
         answeredCount += 1
     }

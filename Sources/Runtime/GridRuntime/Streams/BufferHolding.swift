@@ -7,7 +7,7 @@ package struct BufferHolding: Hashable, Sendable {
     package var inputByteCount: Int
     /// The replies that are being sent.
     package var outputByteCount: Int
-    /// The values that have been read, and wait for the replies before them.
+    /// The values that have been read, and wait for the rest of their command or the replies before it.
     package var answerByteCount = 0
     /// What the client can pile up although the node slows it down.
     package var backlogByteCount: Int

@@ -7,6 +7,7 @@
 /// | --- | --- |
 /// | large requests in transit exceed their limit | their clients finish them one at a time |
 /// | large replies in transit and the backlog exceed the limit | reads of large values wait |
+/// | the same, with the values that commands have read so far | those commands finish one at a time |
 /// | the backlog exceeds 7/8 of the limit | requests behind unread replies stay in the kernel |
 /// | the backlog exceeds the limit, or 7/8 of it for three seconds | the client with the most backlog is evicted |
 ///
@@ -88,6 +89,8 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
     private var entries: [Client: Entry] = [:]
     /// The clients whose large requests do not fit; the first may go on.
     private var line: [Client] = []
+    /// The client whose command may go on reading during a shortage.
+    private var reader: Client?
     private var sums = Sums()
     private var crowdedCount = 0
 
@@ -110,6 +113,10 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
     package func isEvicted(_ client: Client) -> Bool { entries[client]?.isEvicted ?? false }
 
     package mutating func record(_ holding: BufferHolding, of client: Client) {
+        // The command has replied.
+        if client == reader, holding.answerByteCount < entries[client]?.holding.answerByteCount ?? 0 {
+            reader = nil
+        }
         change(client) { entry in
             entry.holding = holding
             if holding.isServed || holding.movedByteCount - entry.movedByteCount >= Self.progressByteCount {
@@ -122,6 +129,7 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
     }
 
     package mutating func remove(_ client: Client) {
+        if client == reader { reader = nil }
         leaveLine(client)
         if let entry = entries.removeValue(forKey: client) { sums.add(entry.sums, times: -1) }
     }
@@ -139,6 +147,15 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
         let isAdmitted = fits || line.first == client && roomByteCount >= 0
         change(client) { $0.isAdmitted = isAdmitted }
         return isAdmitted
+    }
+
+    /// Returns whether a command that holds or expects large values may read more; if not, it has to ask again.
+    package mutating func admitsReads(of client: Client) -> Bool {
+        guard isShort else { return true }
+        guard !isShortForBegunReads else { return false }
+        // A reader that has stalled, or was evicted, has no answers in transit.
+        if reader.flatMap({ entries[$0] })?.sums.answers ?? 0 == 0 { reader = client }
+        return reader == client
     }
 
     /// Lets one ``reviewInterval`` pass.

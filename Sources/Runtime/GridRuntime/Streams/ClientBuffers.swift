@@ -28,6 +28,9 @@ package final class ClientBuffers: Sendable {
         /// See ``BufferLedger/admitsInput(of:)``.
         package func admitsInput() -> Bool { buffers.change { $0.admitsInput(of: self) } }
 
+        /// See ``BufferLedger/admitsReads(of:)``.
+        package func admitsReads() -> Bool { !buffers.isShort || buffers.change { $0.admitsReads(of: self) } }
+
         /// Removes the entry, until the next ``record(_:)``.
         package func clear() { buffers.change { $0.remove(self) } }
     }
