@@ -129,7 +129,7 @@ struct ExpiredFieldTests {
         try fill(store, count: count, stays: false, expiry: start + .seconds(5))
 
         try store.operate(.adding(members([0]), to: .hash), key, version(1_000), at: end)
-        #expect(events.all.withLock { $0 } == [.fieldsExpired, .emptied, .added])
+        #expect(events.all.withLock { $0 } == [.fieldsExpired, .added])
         let sent = try #require(store.sent(key, .changes(since: version(2))))
         try other.merge(sent.stored, key, sent.metadata, at: end)
 
@@ -150,7 +150,7 @@ struct ExpiredFieldTests {
         }
 
         #expect(store.get(key, at: end) == [7])
-        #expect(events.all.withLock { $0 } == [.fieldsExpired, .emptied, .added])
+        #expect(events.all.withLock { $0 } == [.fieldsExpired, .added])
     }
 
     @Test("Overwriting an expired field reports its expiry", arguments: sizes)

@@ -24,7 +24,7 @@ extension EntryTable {
     }
 
     /// Reports that the fields up to `expiry` have left a hash, which keeps `remainingCount` others.
-    func tellExpiry(ofFieldsUpTo expiry: UInt64, of entry: Entry, remainingCount: Int) {
+    func tellExpiry(ofFieldsUpTo expiry: UInt64, of entry: Entry, remainingCount: Int, isReplaced: Bool = false) {
         recallCopies(of: entry)
         // Observers tell events apart by version, but the hash keeps its version, so the event gets one derived from the expiry.
         let stamp = HybridTimestamp(wall: WallTime(milliseconds: expiry), counter: 0)
@@ -33,7 +33,8 @@ extension EntryTable {
         let key = unsafe entry.keyBytes
         observer?(.fieldsExpired, unsafe key.span, version)
         guard remainingCount == 0 else { return }
-        observer?(.emptied, unsafe key.span, entry.version)
+        // The entry node publishes the write that replaces the hash, so a deletion from here could arrive after it.
+        if !isReplaced { observer?(.emptied, unsafe key.span, entry.version) }
         endObserver?(unsafe key.span, entry.version, false)
     }
 
@@ -43,7 +44,7 @@ extension EntryTable {
         if entry.isExpired(at: now) {
             tell(.expired, of: entry)
         } else if let end = entry.endOfFields {
-            tellExpiry(ofFieldsUpTo: end.milliseconds, of: entry, remainingCount: 0)
+            tellExpiry(ofFieldsUpTo: end.milliseconds, of: entry, remainingCount: 0, isReplaced: isAdded)
         }
         // Safe because the key stays in place while the shard is locked.
         if isAdded { observer?(.added, unsafe entry.keyBytes.span, version) }
