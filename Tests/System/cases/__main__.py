@@ -73,6 +73,7 @@ CASES = {
         client_memory.stuck_listeners,
         client_memory.hoarding_clients,
         client_memory.long_replies,
+        client_memory.many_keys_at_once,
         client_memory.largest_values,
         client_memory.crowd_of_large_values,
         client_memory.long_pipeline,

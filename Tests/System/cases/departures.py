@@ -135,7 +135,7 @@ def _write_in_stall(stage: Stage, door: Door, link: Link) -> list[str]:
 
 
 def abandoned_writes(stage: Stage) -> None:
-    """Nodes stall for 6 s: they drop the writes of clients that gave up, and execute those of the others."""
+    """Nodes stall for 12 s: they drop the writes of clients that gave up, and execute those of the others."""
     doors, other = open_doors(stage)
     reader = stage.client(other)
     pooled = [(door, door.open()) for door in doors for _ in range(6)]
@@ -146,7 +146,8 @@ def abandoned_writes(stage: Stage) -> None:
         time.sleep(1)
         for _, link, _ in clients[::2]:
             link.end(Ending.CLOSE)
-        time.sleep(stage.vary(5))
+        # Longer than an HTTP client has for its first request.
+        time.sleep(10 + stage.vary(1_000) / 1_000)
     time.sleep(5)
     for door in doors:
         abandoned = [key for one, _, keys in clients[::2] if one is door for key in keys]

@@ -108,12 +108,20 @@ final class ConnectionDeadlines: Sendable {
     /// Closes the overdue connections periodically until the loop stops; call it on the loop's thread.
     func enforce(on loop: EventLoop, every interval: Duration) {
         let timer = LoopTimer(on: loop)
+        var due = loop.now + interval
         timer.onFire = { [unowned timer] in
+            if loop.now > due + interval { self.postpone(by: loop.now.elapsed(since: due)) }
             self.enforce(at: loop.now)
             self.makeRoom(at: loop.now)
-            timer.arm(at: loop.now + interval)
+            due = loop.now + interval
+            timer.arm(at: due)
         }
-        timer.arm(at: loop.now + interval)
+        timer.arm(at: due)
+    }
+
+    /// Takes a stall of the process off every deadline, because a request may have arrived meanwhile.
+    private func postpone(by stall: Duration) {
+        state.withLock { $0.deadlines = $0.deadlines.mapValues { $0 + stall } }
     }
 
     /// Closes the connections whose deadline has passed.

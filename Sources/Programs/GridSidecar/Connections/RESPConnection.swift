@@ -68,6 +68,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     @safe @exclusivity(unchecked) private var isFrugal = false
     /// The size of the in-flight requests of a command that runs alone, outside the pipeline.
     @safe @exclusivity(unchecked) private var awaitedByteCount = 0
+    /// Whether `commandValues` has yet to be released.
+    @safe @exclusivity(unchecked) private var hasCommandValues = false
     @safe @exclusivity(unchecked) private var hasYielded = false
     private var isReadingPaused = false
     /// Whether input has left the kernel, and has not reached the session yet.
@@ -376,6 +378,10 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         guard !isClosed else { return }
         if tracking != nil, !session.isWithinCommand { pushInvalidations() }
         isAdvancing = false
+        if _slowPath(hasCommandValues), !session.hasRequestsUnderWay || !session.isWithinCommand {
+            hasCommandValues = false
+            commandValues.release()
+        }
         if _slowPath(ending != nil), endsNow() { return }
         if session.slice.isOver, !exchange(&hasYielded, with: true) { roster.yielded.append(self) }
         if !unannounced.isEmpty {
@@ -493,12 +499,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let events = administration.facilities.keyEvents.watchesRequests ? session.events : nil
         for request in requests { administration.trackedKeys.note(request, at: now) }
         awaitedByteCount = requests.reduce(0) { $0 + $1.byteCount }
+        hasCommandValues = true
         commandValues.begin(requests, ofCommand: session.commandCount)
         let reading = RequestGroup.Reading(
             part: session.awaitedPart, maximumByteCount: maximumReplyByteCount, values: commandValues)
         RequestGroup.perform(requests, reading, on: plane, of: node, at: now) { [self] answers in
             awaitedByteCount = 0
-            commandValues.release()
             // Tracking clients and keyspace subscribers are notified of a change even if its writer has disconnected.
             note(requests, answers, as: events)
             guard !isClosed else { return }
