@@ -132,7 +132,7 @@ struct BufferLedgerTests {
     }
 
     @Test("Commands whose values exceed the limit together finish one at a time")
-    func answers() {
+    func unfinishedCommands() {
         var node = Node()
         func read(_ client: String, _ mebibytes: Int) {
             var holding = BufferHolding(isServed: true)

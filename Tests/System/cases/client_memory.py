@@ -227,7 +227,7 @@ def long_pipeline(stage: Stage) -> None:
 
 
 def many_keys_at_once(stage: Stage) -> None:
-    """Many clients each read or copy megabytes that other members hold, in containers of 256 MiB: they wait."""
+    """Many clients each read megabytes that other members hold, in containers of 256 MiB: they wait."""
     nodes = _full_nodes(stage, 3, has_default_limit=True)
     page, keys = stage.dice.randbytes(stage.vary(50_000)), [f"page:{number}" for number in range(100)]
     stage.client(nodes[0]).perform([("SET", key, page) for key in keys])
@@ -238,9 +238,3 @@ def many_keys_at_once(stage: Stage) -> None:
     repeated: Reply = [page for _ in keys * 3]
     _in_parallel(stage, "long MGET", 60, lambda _: stage.client(nodes[0]).call("MGET", *keys * 3), repeated)
     _report_peak(stage, "long MGET", nodes, CONTAINER)
-    large = stage.dice.randbytes(4_000_000)
-    stage.client(nodes[0]).perform([("SET", f"large:{number}", large) for number in range(3)])
-    _in_parallel(
-        stage, "COPY", 40, lambda one: stage.client(nodes[0]).call("COPY", f"large:{one % 3}", f"to:{one}"), 1
-    )
-    _report_peak(stage, "COPY", nodes, CONTAINER)

@@ -24,7 +24,9 @@ extension EntryTable {
     }
 
     /// Reports that the fields up to `expiry` have left a hash, which keeps `remainingCount` others.
-    func tellExpiry(ofFieldsUpTo expiry: UInt64, of entry: Entry, remainingCount: Int, isReplaced: Bool = false) {
+    func tellExpiry(
+        ofFieldsUpTo expiry: UInt64, of entry: Entry, remainingCount: Int, isReplaced: Bool = false
+    ) {
         recallCopies(of: entry)
         // Observers tell events apart by version, but the hash keeps its version, so the event gets one derived from the expiry.
         let stamp = HybridTimestamp(wall: WallTime(milliseconds: expiry), counter: 0)
