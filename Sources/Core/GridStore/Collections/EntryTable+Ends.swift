@@ -54,7 +54,9 @@ extension EntryTable {
 }
 
 extension Entry {
-    /// When the last field of a hash expires; `nil` if one never does, or the entry is no hash. The shard must be locked.
+    /// When the last field of a hash expires; `nil` if one never does, or the entry is no hash.
+    ///
+    /// - Precondition: the shard is locked.
     var endOfFields: WallTime? {
         @inline(never) get {
             // Safe because the lock keeps the bytes in place.
