@@ -37,6 +37,12 @@ final class ConnectionDeadlines: Sendable {
             hosts[descriptor] = nil
             unused.remove(descriptor)
         }
+
+        mutating func cut(_ descriptor: Int32) {
+            shutdown(descriptor, Int32(SHUT_RDWR))
+            forget(descriptor)
+            cutCount += 1
+        }
     }
 
     private let limits: HTTPLimits
@@ -95,9 +101,7 @@ final class ConnectionDeadlines: Sendable {
     func cut(_ descriptor: Int32) -> String? {
         state.withLock { state in
             guard let host = state.hosts[descriptor] else { return nil }
-            shutdown(descriptor, Int32(SHUT_RDWR))
-            state.forget(descriptor)
-            state.cutCount += 1
+            state.cut(descriptor)
             return host
         }
     }
@@ -128,11 +132,7 @@ final class ConnectionDeadlines: Sendable {
     private func enforce(at now: Instant) {
         state.withLock { state in
             // Within the lock, so that no descriptor is closed and given to another connection meanwhile.
-            for (descriptor, deadline) in state.deadlines where deadline <= now {
-                shutdown(descriptor, Int32(SHUT_RDWR))
-                state.forget(descriptor)
-                state.cutCount += 1
-            }
+            for (descriptor, deadline) in state.deadlines where deadline <= now { state.cut(descriptor) }
         }
     }
 
