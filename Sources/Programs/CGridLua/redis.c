@@ -118,7 +118,10 @@ static int call(lua_State *lua, int raises) {
         && cgrid_lua_append(answer, "", 1);
     if (!goes_on) return end_script(lua, CGRID_LUA_ENDED);
     push_reply(lua, (const char *)answer->bytes);
-    return raises && answer->bytes[0] == '-' ? lua_error(lua) : 1;
+    int is_error = answer->bytes[0] == '-';
+    // A large value is in memory several times while a script runs, and this copy is no longer needed.
+    if (answer->count > 1 << 20) cgrid_lua_free(answer);
+    return raises && is_error ? lua_error(lua) : 1;
 }
 
 static int call_raising(lua_State *lua) { return call(lua, 1); }

@@ -25,21 +25,25 @@ package struct CollectionCopy: Sendable {
     }
 
     package var flatForm: [UInt8] {
-        var copy = self
-        return copy.carryOut(CollectionOperation(.export, of: kind).bytes, limit: .max / 256).result
-            .copiedItems[0]
+        // Safe because the body is only read.
+        unsafe stored.withUnsafeBytes {
+            unsafe CollectionBody.stored(kind, in: UnsafeMutableRawBufferPointer(mutating: $0)).flatForm
+        }
     }
 
-    /// Carries out an operation, and returns its result and its effects (see ``CollectionEditor``).
-    package mutating func carryOut(_ operand: [UInt8], limit: Int, mayDiverge: Bool = false) -> (
-        result: CollectionResult, effects: [UInt8]
+    /// Carries out an operation; its effects (see ``CollectionEditor``) are `nil` if nothing has changed, and empty unless it `notesEffects`.
+    package mutating func carryOut(
+        _ operand: [UInt8], limit: Int, mayDiverge: Bool = false, notesEffects: Bool = false
+    ) -> (
+        result: CollectionResult, effects: [UInt8]?
     ) {
         let (kind, now) = (kind, now.milliseconds)
-        var (effects, replacement) = ([UInt8](), [UInt8]?.none)
+        var effects: [UInt8]?
+        var replacement: StoredCollection?
         // Safe because nothing else uses the array while the collection is edited in it.
         let result = unsafe stored.withUnsafeMutableBytes { bytes in
             let body = unsafe CollectionBody.stored(kind, in: bytes)
-            var editor = CollectionEditor(body, stamp: 1, notesEffects: true)
+            var editor = CollectionEditor(body, stamp: 1, notesEffects: notesEffects)
             let result = ByteView.lend(operand.span) { operand in
                 guard let run = OperationRun(operand, limit: limit, mayDiverge: mayDiverge, at: now) else {
                     return CollectionResult(.unknownOperation)
@@ -50,11 +54,15 @@ package struct CollectionCopy: Sendable {
             effects = editor.effects ?? []
             editor.body.forgetRemovalsIfDue(upTo: .max)
             if !editor.body.saveInPlace(hasJournal: false) {
-                replacement = StoredCollection(editor.body, hasJournal: false, limit: .max / 256).bytes
+                replacement = StoredCollection(editor.body, hasJournal: false, limit: .max / 256)
             }
             return result
         }
-        if let replacement { stored = replacement }
+        // The body and the old bytes are freed before the new ones are copied.
+        if let replacement = replacement.take() {
+            stored = []
+            stored = replacement.bytes
+        }
         return (result, effects)
     }
 }

@@ -55,11 +55,12 @@ struct CollectionDraft: Sendable {
             || question(.init(.export, of: kind)).map(findings.knows) == true
         if copy == nil, isCopyDue, !fetchCopy(knowing: &findings) { return nil }
         guard
-            let (result, made) = copy?.carryOut(operand, limit: limit, mayDiverge: mayDiverge)
+            let (result, made) = copy?.carryOut(
+                operand, limit: limit, mayDiverge: mayDiverge, notesEffects: !isReplacement)
                 ?? trial(of: operand, knowing: &findings)
         else { return nil }
-        effects += made
-        return (result, !made.isEmpty)
+        effects += made ?? []
+        return (result, made != nil)
     }
 
     /// Returns the serialized collection, or `nil` if it has to be fetched from the primary first.
@@ -82,7 +83,7 @@ struct CollectionDraft: Sendable {
 
     private mutating func trial(of operand: [UInt8], knowing findings: inout OptimisticTransactionResults)
         -> (
-            result: CollectionResult, effects: [UInt8]
+            result: CollectionResult, effects: [UInt8]?
         )?
     {
         let trial = CollectionOperation(.trial, of: kind, first: Int64(source?.now.milliseconds ?? 0))
@@ -91,7 +92,7 @@ struct CollectionDraft: Sendable {
         else { return nil }
         trialCount += 1
         let made = result.takeFirstItem()
-        return (result, made)
+        return (result, made.isEmpty ? nil : made)
     }
 
     private mutating func fetchCopy(knowing findings: inout OptimisticTransactionResults) -> Bool {

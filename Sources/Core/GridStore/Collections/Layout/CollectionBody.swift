@@ -51,6 +51,8 @@ struct CollectionBody: ~Copyable {
     /// The limit on removal records when an emptied collection gets an element again.
     static var maximumRefilledRemovalCount: Int { 1_000 }
 
+    private static var toleratedWasteByteCount: Int { 256 << 10 }
+
     let kind: CollectionKind
     var header: Header
     var memory: ImageMemory
@@ -118,6 +120,34 @@ struct CollectionBody: ~Copyable {
     /// Whether removals take a quarter of the records, which pays for a pass over all of them.
     var hasManyRemovals: Bool { header.removalByteCount &* 4 > header.elements.byteCount }
 
+    // MARK: Packing
+
+    /// The header of the same collection in `target`, where each page has `slack` percent of room.
+    func packed(into target: inout ImageMemory, slack: Int, journalCapacity: Int) -> Header {
+        var packed = header
+        packed.elements = header.elements.packed(from: memory, into: &target, slack: slack)
+        packed.ranking = header.ranking.packed(from: memory, into: &target, slack: slack)
+        packed.journal = header.journal.packed(from: memory, into: &target, capacity: journalCapacity)
+        return packed
+    }
+
+    /// Drops the pages that have been outgrown, which in one long operation would come to several times its records.
+    @inline(__always)
+    private mutating func packIfWasteful() {
+        guard _slowPath(!memory.isBorrowed),
+            memory.end > 2 &* byteCount &+ header.journal.capacity &+ Self.toleratedWasteByteCount
+        else { return }
+        pack()
+    }
+
+    @inline(never)
+    private mutating func pack() {
+        var target = ImageMemory(
+            capacity: 3 * byteCount + header.journal.capacity + 2 * Self.toleratedWasteByteCount)
+        header = packed(into: &target, slack: 25, journalCapacity: header.journal.capacity)
+        memory = target
+    }
+
     // MARK: Members
 
     @inline(__always)
@@ -152,6 +182,7 @@ struct CollectionBody: ~Copyable {
         if let record { old = element(of: record) }
         guard let new = decide(old) else { return }
         guard record != nil || new != nil else { return }
+        defer { packIfWasteful() }
         let oldScore = score(of: old)
         guard _fastPath(!header.hasExpiries) else {
             return replaceField(member, at: position, record, oldScore: oldScore, with: new)
@@ -334,6 +365,7 @@ struct CollectionBody: ~Copyable {
         header.elements.splice(
             at: header.elements.position(ofRank: index, in: memory), replacing: (0, 0),
             with: NewRecord(member: element), in: &memory)
+        packIfWasteful()
     }
 
     mutating func remove(indices: Range<Int>) { header.elements.remove(ranks: indices, in: &memory) }

@@ -192,13 +192,10 @@ extension CollectionBody {
         // With a quarter to spare in the pages, an eighth behind them and the journal, it takes up to 1.6 times its records.
         let share = max(0, min(100, (limit - byteCount * 11 / 10) * 200 / byteCount))
         var image = ImageMemory(capacity: byteCount * 7 / 4 + 2_048)
-        var packed = header
         _ = image.allocate(MemoryLayout<Header>.size)
-        packed.elements = header.elements.packed(from: memory, into: &image, slack: share / 4)
-        packed.ranking = header.ranking.packed(from: memory, into: &image, slack: share / 4)
         let journalCapacity =
             hasJournal ? max(512, ChangeJournal.capacity(forByteCount: byteCount) * share / 100) : 0
-        packed.journal = header.journal.packed(from: memory, into: &image, capacity: journalCapacity)
+        var packed = packed(into: &image, slack: share / 4, journalCapacity: journalCapacity)
         packed.end = image.end
         _ = image.allocate(max(RecordRun.pageByteCount, byteCount / 8) * share / 100)
         image.store(packed, at: 0)
