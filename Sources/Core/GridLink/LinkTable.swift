@@ -60,6 +60,11 @@ package struct LinkTable: ~Copyable, Sendable {
         links.read(link.key) { $0.waitingByteCount } ?? 0
     }
 
+    /// The sum of ``byteCountBeforeAnswer(on:)`` over all connections; it takes time in proportion to their number.
+    package var byteCountBeforeAnswers: Int {
+        links.keys.reduce(0) { sum, key in sum + (links.read(key) { $0.waitingByteCount } ?? 0) }
+    }
+
     // MARK: Sending
 
     /// Sends a message to the member at `address`, over whichever connection there is.

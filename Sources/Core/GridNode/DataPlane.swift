@@ -302,9 +302,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 try plane.boundedReads.begin(
                     id, key: key, maximumStaleness: staleness, tracedBy: trace, over: &plane.rpc, at: now)
             } else if case .transaction(let transaction, let concern) = request {
-                let forwarded = ForwardedRequest(
+                var forwarded = ForwardedRequest(
                     .transaction(transaction), concern, for: .user(id), tracedBy: trace,
                     timeout: plane.configuration.writeTimeout, at: now.instant)
+                forwarded.adopt(size)
                 try plane.writes.begin(forwarded, over: &plane.rpc, at: now)
             }
         }
@@ -382,7 +383,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             rpc.statistics.remoteOperationCount += 1
             return .pending(id)
         }
-        (options.nearFloor, options.mayBePostponed) = (near?.floor, request.size.isUnknown)
+        (options.nearFloor, options.size) = (near?.floor, request.size)
         let owned = bytes()
         return begin(
             SingleRequest(

@@ -23,7 +23,7 @@ package final class PlaneDriver: @unchecked Sendable {
     @safe @exclusivity(unchecked) private var waiting = GenerationalTable<Waiter>()
     private let gate: RequestGate
     private var gateTimer: LoopTimer?
-    /// The requests with large answers that wait until the node has buffers for their replies.
+    /// The requests with large answers that wait until this node, or their owner, has buffers for them.
     private var waitingForBuffers: [() -> Void] = []
     private var waitingForQueries:
         [ClusterQueryID: (writes: Bool, completion: (Result<ClusterQueryResults, OperationFailure>) -> Void)] =
@@ -98,20 +98,21 @@ package final class PlaneDriver: @unchecked Sendable {
     /// It also waits while `admits` refuses the size of its value, which is zero until an owner has told it.
     package func perform(
         _ request: CacheRequest, part: ValuePart = .whole, tracedBy trace: TraceContext? = nil,
-        isUrgent: Bool = false, admittedBy admits: ((_ byteCount: Int) -> Bool)? = nil,
+        size: RequestSize = .unknown, isUrgent: Bool = false,
+        admittedBy admits: ((_ byteCount: Int) -> Bool)? = nil,
         _ completion: @escaping (CacheAnswer) -> Void
     ) {
         let call = Call(request, part: part, trace: trace, isUrgent: isUrgent, on: self, completion)
-        call.admits = admits
+        (call.admits, call.size) = (admits, size)
         begin(call)
     }
 
     fileprivate func begin(_ call: Call) {
-        guard !lacksBuffers(for: call.size), driver == nil || call.admits?(call.size.byteCount) ?? true else {
-            return awaitBuffers { [self] in begin(call) }
-        }
         var waiter = Waiter(receiver: call, ticket: 0, isUpdate: call.request.isUpdate)
         if driver != nil, !call.request.usesLocks {
+            guard !lacksBuffers(for: call.size), call.admits?(call.size.byteCount) ?? true else {
+                return awaitBuffers { [self] in begin(call) }
+            }
             let byteCount = call.request.byteCount + call.size.byteCount
             if let lane = gate.obstacle(byteCount: byteCount, at: loop.now) {
                 return gate.wait(in: lane, isUrgent: call.isUrgent) { [self] in begin(call) }
@@ -283,6 +284,9 @@ package final class PlaneDriver: @unchecked Sendable {
     private func complete(_ operation: OperationID, with answer: consuming CacheAnswer) {
         guard let waiter = waiting.remove(.init(rawValue: operation.rawValue)) else { return }
         if let charge = waiter.charge { gate.release(charge, with: answer, at: loop.now) }
+        if case .failed(.postponed(let size)) = answer, size.awaitsOwner {
+            return awaitBuffers { waiter.receiver.receive(.failed(.postponed(size)), for: waiter.ticket) }
+        }
         waiter.receiver.receive(answer, for: waiter.ticket)
     }
 }
@@ -302,7 +306,7 @@ private final class Call: AnswerReceiver {
     let trace: TraceContext?
     let isUrgent: Bool
     var admits: ((Int) -> Bool)?
-    private(set) var size = RequestSize.unknown
+    var size = RequestSize.unknown
     private let plane: PlaneDriver
     private let completion: (CacheAnswer) -> Void
 
@@ -316,7 +320,8 @@ private final class Call: AnswerReceiver {
 
     func receive(_ answer: consuming CacheAnswer, for ticket: Int) {
         let answer = answer
-        guard case .failed(.postponed(let known)) = answer else { return completion(answer) }
+        // A transaction releases its other locks before it tries again.
+        guard let known = answer.postponedSize, !request.usesLocks else { return completion(answer) }
         size = known
         plane.begin(self)
     }

@@ -63,6 +63,24 @@ struct CrossSlotTransactionTests {
         #expect(acts(transaction.receive([granted, granted])) == ["attempt b", "attempt c", "attempt a"])
     }
 
+    @Test("A transaction whose reads are postponed holds no lock until it tries again")
+    func postponement() {
+        let swap = EntryUpdate(key: bytes("a"), value: .store([1]), reportsPrevious: true)
+        let steps: [SlotTransaction.Step] = [
+            .update(swap), .update(EntryUpdate(key: bytes("b"), value: .delete)),
+        ]
+        var transaction = CrossSlotTransaction(requiring: [], steps: steps, holder: 7, concern: .all)
+        guard case .ask(let attempts) = transaction.begin() else { preconditionFailure("it has keys") }
+        let previews: [[SlotTransaction.Step]?] = attempts.map {
+            if case .transaction(let part, _) = $0 { part.locking?.previews } else { nil }
+        }
+        let postponed = CacheAnswer.failed(.postponed(RequestSize(byteCount: 300_000)))
+
+        #expect(previews == [[], [.read(key: bytes("a"))]])
+        #expect(acts(transaction.receive([granted, postponed])) == ["release b", "release a"])
+        #expect(acts(transaction.receive([granted, granted])) == ["attempt b", "attempt a"])
+    }
+
     @Test("A transaction that always finds a slot busy gives up, and releases all")
     func alwaysBusy() {
         var transaction = transaction()

@@ -144,6 +144,7 @@ struct BufferLedgerTests {
         for client in ["a", "b", "c"] { read(client, 5) }
         #expect(admitted() == ["a", "b", "c"])
         for client in ["a", "b", "c"] { read(client, 9) }
+        #expect([node.ledger.admitsReads(of: "newcomer")] == [false])
         #expect(admitted() == ["a"])
         #expect(node.evictions(after: 5_000) == [])
 

@@ -172,7 +172,7 @@ struct RequestBatch: Sendable {
             options: SingleRequest.Options(
                 nearFloor: floors.first { $0.item == index }?.floor,
                 wantsInvalidation: item.task.wantsInvalidation,
-                mayBePostponed: item.request.size.isUnknown))
+                size: item.request.size))
     }
 }
 

@@ -192,9 +192,13 @@ struct RequestBatchServer: ~Copyable {
         case .update, .updateAndCopy:
             let rule = try reader.readUpdateRule()
             let operand = try reader.readOperand(of: rule)
-            if _slowPath(mayBePostponed), postponeDecision(on: link, of: rpc.links) { return }
+            if _slowPath(mayBePostponed),
+                postponeDecision(
+                    readingValueOf: rule.reportsPrevious ? key : Span(), on: link, of: rpc.links, at: wall)
+            {
+                return
+            }
             guard isWelcome, var executionGuard else { break }
-            defer { decidedByteCount = replies.count &- start }
             executionGuard.isOrdered = !(isNear && rule.isRead)
             var decision = executor.decision(rule, at: wall)
             do throws(OperationFailure) {
@@ -210,6 +214,7 @@ struct RequestBatchServer: ~Copyable {
                     wantsCopy: task.wantsCopy, executionGuard)
                 break
             }
+            if rule.isRead, postponeIfLarge(.updated(decision.result), on: link, of: rpc.links) { return }
             write(
                 .updated(decision.result), copying: task.wantsCopy ? decision.written : nil, decision.delta,
                 ofKey: key,
@@ -217,9 +222,10 @@ struct RequestBatchServer: ~Copyable {
         case .readOnlyScript, .script, .scriptAndCopy:
             let script = try reader.readCountedBytes("script", maximum: Int(UInt32.max))
             readClock()
-            if mayBePostponed, postponeDecision(on: link, of: rpc.links) { return }
+            if mayBePostponed, postponeDecision(readingValueOf: key, on: link, of: rpc.links, at: wall) {
+                return
+            }
             guard isWelcome, let executionGuard else { break }
-            defer { decidedByteCount = replies.count &- start }
             do throws(OperationFailure) {
                 let outcome = try executor.execute(
                     script: script, isReadOnly: task == .readOnlyScript, forKey: key, in: fingerprint.slot,
@@ -230,6 +236,10 @@ struct RequestBatchServer: ~Copyable {
                         KeyRequest(.script(isReadOnly: task == .readOnlyScript, .one), fingerprint), key: key,
                         operand: script, wantsCopy: task.wantsCopy, executionGuard)
                     break
+                }
+                if outcome.writes.isEmpty, postponeIfLarge(.decided(outcome.answers), on: link, of: rpc.links)
+                {
+                    return
                 }
                 let made = task.wantsCopy ? outcome.writes.first : nil
                 return write(
@@ -285,10 +295,34 @@ struct RequestBatchServer: ~Copyable {
     }
 
     /// Postpones a change, a script or an operation on a collection if it is late, or its reply is likely to find no room.
+    ///
+    /// `key` is empty unless the request reads the whole of its string.
     @inline(never)
-    private mutating func postponeDecision(on link: LinkID, of links: borrowing LinkTable) -> Bool {
-        (isLate || replies.count >= Self.maximumByteCount || RequestPostponement.isBackedUp(link, of: links))
+    private mutating func postponeDecision(
+        readingValueOf key: Span<UInt8>, on link: LinkID, of links: borrowing LinkTable, at wall: WallTime
+    ) -> Bool {
+        let valueByteCount =
+            key.isEmpty ? 0 : AnswerEstimate(replica: replica, wall: wall).stringByteCount(ofKey: key)
+        guard !RequestPostponement.isTooLarge(byteCount: valueByteCount, on: link, of: links) else {
+            return postpone(byteCount: valueByteCount, on: link, of: links)
+        }
+        return
+            (isLate || replies.count >= Self.maximumByteCount
+            || RequestPostponement.isBackedUp(link, of: links))
             && postpone(byteCount: decidedByteCount, on: link, of: links)
+    }
+
+    /// Postpones a request that has changed nothing, and whose answer is too large; the size was not known before it ran.
+    @inline(__always)
+    private mutating func postponeIfLarge(
+        _ answer: CacheAnswer, on link: LinkID, of links: borrowing LinkTable
+    ) -> Bool {
+        let byteCount = answer.valueByteCount
+        guard _slowPath(RequestPostponement.isTooLarge(byteCount: byteCount, on: link, of: links)) else {
+            return false
+        }
+        decidedByteCount = byteCount
+        return postpone(byteCount: byteCount, on: link, of: links)
     }
 
     /// Writes the reply `postponed`; returns `false`, having written nothing, if the peer does not support it.
@@ -311,6 +345,8 @@ struct RequestBatchServer: ~Copyable {
         in slot: KeySlot,
         isOperand: Bool = false
     ) {
+        let start = replies.count
+        defer { decidedByteCount = replies.count &- start }
         replies.write(RequestBatch.Reply.decided.rawValue)
         replies.write(UpdateAnswer.decided(answer))
         guard let version else { return replies.write(RequestBatch.Copy.none.rawValue) }

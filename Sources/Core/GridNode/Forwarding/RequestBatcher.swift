@@ -267,14 +267,14 @@ struct RequestBatcher: ~Copyable {
                 begin(index, of: pending, &reads, &writes, over: &rpc, at: now)
             case (.postponed(let byteCount), .batched):
                 count -= 1
-                rpc.postpone(item.id, byteCount: byteCount)
+                rpc.postpone(item.id, as: RequestSize(byteCount: byteCount))
             case (.unfinished(let answer, _), .batched):
                 let request = handoff(index, of: pending, &writes, over: &rpc, at: now)
                 writes.receive(answer, clock: clock, to: request, over: &rpc, at: now)
             case (.unfinished(let answer, let isMerged), .adopted(let request)):
                 writes.receive(answer, isMerged: isMerged, clock: clock, to: request, over: &rpc, at: now)
             case (.postponed(let byteCount), .adopted(let request)) where writes.withdraw(request, over: &rpc):
-                rpc.postpone(item.id, byteCount: byteCount)
+                rpc.postpone(item.id, as: RequestSize(byteCount: byteCount))
             case (.declined, .adopted(let request)), (.told, .adopted(let request)),
                 (.postponed, .adopted(let request)):
                 writes.receive(.again, clock: clock, to: request, over: &rpc, at: now)

@@ -1,17 +1,17 @@
 import GridDeterminism
 import GridLink
 import GridReplication
+import GridStore
 import GridVersioning
 
-/// Decides which requests of a peer are postponed at their first attempt; see ``GridReplication/RequestSize``.
+/// Decides which requests are postponed; see ``GridReplication/RequestSize``.
 ///
 /// The reply costs a few bytes, and the peer begins the request again with a new timeout. Silence would be cheaper for a late request,
 /// but then a wrong clock could fail every one.
 struct RequestPostponement {
     /// A value up to this length is sent unless its request is late.
     static var smallByteCount: Int { RequestSize.smallByteCount }
-    /// A longer value is never sent at the first attempt.
-    private static let largeByteCount = 256 << 10
+    private static var largeByteCount: Int { RequestSize.largeByteCount }
     /// A connection with this many unsent bytes is backed up, and only small values are sent on it.
     private static let backlogByteCount = 1 << 20
 
@@ -40,6 +40,36 @@ struct RequestPostponement {
 
     static func isTooLarge(byteCount: Int, on link: LinkID, of links: borrowing LinkTable) -> Bool {
         byteCount > largeByteCount || byteCount > smallByteCount && isBackedUp(link, of: links)
+    }
+
+    /// The size with which a forwarded request is postponed instead of being executed here; `nil` if it is not.
+    ///
+    /// This node's own users are postponed too, so that they have room for the answer before they get it.
+    static func byteCount(
+        of forwarded: borrowing ForwardedRequest, at replica: Replica, _ links: borrowing LinkTable,
+        _ wall: WallTime
+    ) -> Int? {
+        switch forwarded.postponability {
+        case .never:
+            return nil
+        case .ifCrowded:
+            return !forwarded.isForUser && isCrowded(links, at: replica) ? 0 : nil
+        case .ifLarge:
+            var isBackedUp = false
+            if case .peer(let link, _, _) = forwarded.client { isBackedUp = Self.isBackedUp(link, of: links) }
+            return AnswerEstimate(replica: replica, wall: wall).byteCount(
+                of: forwarded, exceeding: isBackedUp ? smallByteCount : largeByteCount,
+                distrustsScripts: isBackedUp)
+        }
+    }
+
+    /// Whether a plane has so much to send to all its peers together that no further large answer may be added.
+    ///
+    /// Unless memory is tight, the limit exceeds one value, so that a single slow peer does not hold up the answers to the others.
+    static func isCrowded(_ links: borrowing LinkTable, at replica: Replica) -> Bool {
+        let memoryLimit = replica.store.memoryLimitInBytes
+        let oneValue = replica.store.configuration.maximumValueByteCount + backlogByteCount
+        return links.byteCountBeforeAnswers > max(min(oneValue, memoryLimit / 8), memoryLimit / 64)
     }
 
     static func isBackedUp(_ link: LinkID, of links: borrowing LinkTable) -> Bool {

@@ -122,9 +122,9 @@ struct PeerRPC: ~Copyable {
         effects.completed.append(CompletedOperation(operation: operation, answer: answer))
     }
 
-    /// Tells the caller of a request to begin it again, with room for an answer of that length.
-    mutating func postpone(_ operation: OperationID, byteCount: Int) {
-        let answer = CacheAnswer.failed(.postponed(RequestSize(byteCount: byteCount)))
+    /// Tells the caller of a request to begin it again, with room for an answer of that size.
+    mutating func postpone(_ operation: OperationID, as size: RequestSize) {
+        let answer = CacheAnswer.failed(.postponed(size))
         effects.completed.append(CompletedOperation(operation: operation, answer: answer))
     }
 

@@ -33,8 +33,7 @@ struct ReadCoordinator: ~Copyable {
         var isInspection = false
         /// Whether the owner is to send an invalidation when the key changes.
         var wantsInvalidation = false
-        /// Whether the caller would begin it again; see ``RequestPostponement``.
-        var mayBePostponed = false
+        var size = RequestSize.ignored
         var trace: TraceContext?
 
         /// The oldest version that answers the read.
@@ -141,7 +140,9 @@ struct ReadCoordinator: ~Copyable {
             historyCheckRevision: replica.historyCheck.revision)
         var operation = operation(
             for: &read, avoiding: avoided, hasTime: now.instant < end, over: rpc, at: now)
-        if let byteCount = read.withheldByteCount { return rpc.postpone(query.id, byteCount: byteCount) }
+        if let byteCount = read.withheldByteCount {
+            return rpc.postpone(query.id, as: RequestSize(byteCount: byteCount))
+        }
         let first = operation.start()
         read.operation = operation
         if replica.recentWrites.hasUnordered(at: now.wall) {
@@ -181,7 +182,8 @@ struct ReadCoordinator: ~Copyable {
         let query = Query(
             id: id, key: forwarded.operation.key, part: forwarded.options.part, ownWrite: written,
             isDegraded: true,
-            wantsInvalidation: forwarded.options.wantsInvalidation, trace: forwarded.trace)
+            wantsInvalidation: forwarded.options.wantsInvalidation, size: forwarded.size,
+            trace: forwarded.trace)
         begin(query, under: ownership, until: forwarded.endsAt, avoiding: avoided, over: &rpc, at: now)
     }
 
@@ -238,10 +240,12 @@ struct ReadCoordinator: ~Copyable {
 
     /// Ends a read that a peer has postponed; returns `false` if the read did not allow that.
     mutating func postpone(_ key: Key, byteCount: Int, over rpc: inout PeerRPC) -> Bool {
-        guard reads.read(key, { $0.query.mayBePostponed }) == true, let id = end(key, over: &rpc) else {
+        guard let size = reads.read(key, { $0.query.size }), size.postponability != .never,
+            let id = end(key, over: &rpc)
+        else {
             return false
         }
-        rpc.postpone(id, byteCount: byteCount)
+        rpc.postpone(id, as: size.postponed(byteCount: byteCount))
         return true
     }
 
@@ -286,7 +290,7 @@ struct ReadCoordinator: ~Copyable {
         let required = level.requiredAnswers(ownerCount: ownership.table.ownerCount)
         // If one answer is enough, this node's own memory has been read already.
         let countsAsRead = localIndex != nil && (required > 1 || avoided != nil)
-        let (key, isFirstAttempt) = (read.query.key, read.query.mayBePostponed && read.operation == nil)
+        let (key, isFirstAttempt) = (read.query.key, read.query.size.isUnknown && read.operation == nil)
         let held = PartialAnswer(
             read.query.part, ofKey: key.span, in: slot, at: replica, countsAsRead: countsAsRead, at: now.wall
         ) { isFirstAttempt && $0 > Self.largestOwnByteCount }
@@ -345,8 +349,9 @@ struct ReadCoordinator: ~Copyable {
                 ) { writer in
                     writer.writeCountedBytes(query.key.span)
                     writer.write(UInt8(query.wantsInvalidation ? 1 : 0))
-                    if !query.part.isWhole || query.mayBePostponed { writer.write(query.part) }
-                    if query.mayBePostponed { writer.write(UInt8(1)) }
+                    let postponability = query.size.postponability
+                    if !query.part.isWhole || postponability != .never { writer.write(query.part) }
+                    if postponability != .never { writer.write(postponability.rawValue) }
                 }
                 if let request {
                     rpc.zone(at: ownership.addresses[Int(node)])?.count(readCount: 1, writeCount: 0)

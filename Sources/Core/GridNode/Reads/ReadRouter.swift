@@ -78,16 +78,23 @@ struct ReadRouter {
             replica.willBeCopied(key, by: holder)
         }
         let part = reader.remainingByteCount > 0 ? try reader.readValuePart() : .whole
-        let mayBePostponed = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
+        let postponability = try reader.readPostponability()
         let isLate = postponement.isLate(message, at: now.wall)
+        let isCrowded = postponability == .ifCrowded && RequestPostponement.isCrowded(rpc.links, at: replica)
         let slot = KeySlot(of: key)
         // Read before the store: a node that ceases to be an owner in between may miss the newest write.
         let isOwner = replica.countsAsOwner(of: slot)
         let marks = replica.historyCheck.marks
         // The answer is stamped after this read, so that a write which the answer causes gets a later stamp than the entry.
         let held = PartialAnswer(part, ofKey: key, in: slot, at: replica, countsAsRead: true, at: now.wall) {
-            mayBePostponed && $0 > 0
-                && (isLate || RequestPostponement.isTooLarge(byteCount: $0, on: message.link, of: rpc.links))
+            switch postponability {
+            case .never: false
+            case .ifLarge:
+                $0 > 0
+                    && (isLate
+                        || RequestPostponement.isTooLarge(byteCount: $0, on: message.link, of: rpc.links))
+            case .ifCrowded: isCrowded
+            }
         }
         if let byteCount = held.withheldByteCount {
             return rpc.reply(

@@ -19,8 +19,7 @@ struct SingleRequest {
         var wantsInvalidation = false
         /// Whether the ``ChangeWatch`` has to hear of the next change of the key.
         var isWatched = false
-        /// See ``RequestPostponement``.
-        var mayBePostponed = false
+        var size = RequestSize.ignored
 
         /// Whether a batch can carry these options; it asks for invalidations only of a key with a reservation in the near cache.
         func fitIntoBatch(withTicket hasTicket: Bool) -> Bool {
@@ -47,7 +46,7 @@ struct SingleRequest {
         var query = ReadCoordinator.Query(
             id: id, key: key, level: level, part: part, floor: options.floor,
             wantsInvalidation: options.wantsInvalidation,
-            mayBePostponed: options.mayBePostponed, trace: options.trace)
+            size: options.size, trace: options.trace)
         // ``ReadRouter`` has done this for a plain read.
         if level != .one || options.floor != nil { query.includeOwnWrites(at: replica, now.wall) }
         let end = beganAt + configuration.readTimeout
@@ -77,6 +76,7 @@ struct SingleRequest {
             options.wantsInvalidation, options.watches
         )
         forwarded.options.nearFloor = options.nearFloor
+        forwarded.adopt(options.size)
         if operation.isPlainRead, case .read(_, let part) = action { forwarded.options.part = part }
         return forwarded
     }

@@ -112,7 +112,7 @@ struct AnswerAdoption {
                 replica.answer(from: $0, ofKey: key.span, at: wall).asPart(ofByteCount: wholeByteCount)
             }
                 ?? .missing
-        case .unsettled, .again, .notPrimary, .inDoubt:
+        case .unsettled, .again, .notPrimary, .inDoubt, .postponed:
             return nil
         }
     }

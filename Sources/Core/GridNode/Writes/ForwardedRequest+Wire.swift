@@ -24,6 +24,9 @@ import GridWire
 ///     40    a `Locking` and a transaction
 ///     41    a script as bytes, and a transaction whose steps name its keys and then the first key again
 ///
+/// A request that may be postponed ends with its `Postponability` in one byte, before which a plain read must have its part. An attempt to lock adds a
+/// transaction of its ``GridReplication/SlotTransaction/Locking/previews``. An older receiver skips all that.
+///
 /// With a floor, the receiver decides from its own copy if that has at least this version. It answers
 /// ``ForwardedAnswer/again`` if it is behind, and ``ForwardedAnswer/unsettled`` if it is not an owner, has
 /// yet to receive the slot, or may have evicted that version.
@@ -64,6 +67,7 @@ private enum ForwardingTag {
     static let unsettled: UInt8 = 6
     static let watched: UInt8 = 7
     static let part: UInt8 = 8
+    static let postponed: UInt8 = 9
 }
 
 extension WireWriter {
@@ -107,7 +111,14 @@ extension WireWriter {
         case .read(let key, let isThorough):
             write(isThorough ? ForwardingTag.thoroughRead : ForwardingTag.read)
             writeCountedBytes(key.span)
-            if !options.part.isWhole { write(options.part) }
+            if !options.part.isWhole || options.postponability != .never && !isThorough {
+                write(options.part)
+            }
+        }
+        guard options.postponability != .never else { return }
+        write(options.postponability.rawValue)
+        if let previews = message.operation.locking?.previews, !previews.isEmpty {
+            write(SlotTransaction(steps: previews))
         }
     }
 
@@ -141,6 +152,9 @@ extension WireWriter {
         case .notPrimary: write(ForwardingTag.notPrimary)
         case .inDoubt: write(ForwardingTag.inDoubt)
         case .unsettled: write(ForwardingTag.unsettled)
+        case .postponed(let byteCount):
+            write(ForwardingTag.postponed)
+            writeCount(byteCount)
         }
     }
 }
@@ -172,9 +186,26 @@ extension WireReader {
                 since: HybridTimestamp(packed: try readUInt64()))
         }
         if flags & ForwardingTag.hasNearFloor != 0 { options.nearFloor = try readVersion() }
-        let operation = try readKeyOperation()
+        var operation = try readKeyOperation()
         if operation.isPlainRead, remainingByteCount > 0 { options.part = try readValuePart() }
+        options.postponability = try readPostponability()
+        if options.postponability != .never, case .transaction(let attempt) = operation,
+            let locking = attempt.locking
+        {
+            let previews = try readSlotTransaction().steps
+            operation = .transaction(
+                SlotTransaction(
+                    requiring: attempt.requirements, steps: attempt.steps,
+                    locking: .init(
+                        locking.act, holder: locking.holder, keys: locking.keys, previews: previews)))
+        }
         return ForwardedMessage(operation: operation, concern: concern, options: options, timeout: timeout)
+    }
+
+    /// Reads the field at the end of a request, which older senders leave out.
+    @_lifetime(self: copy self)
+    mutating func readPostponability() throws(WireError) -> RequestSize.Postponability {
+        remainingByteCount > 0 ? RequestSize.Postponability(rawValue: try readUInt8()) ?? .never : .never
     }
 
     @_lifetime(self: copy self)
@@ -200,6 +231,8 @@ extension WireReader {
         case ForwardingTag.notPrimary: return .notPrimary
         case ForwardingTag.inDoubt: return .inDoubt
         case ForwardingTag.unsettled: return .unsettled
+        case ForwardingTag.postponed:
+            return .postponed(byteCount: try readCount(of: "answer", maximum: Int(UInt32.max)))
         default: throw .invalidValue(field: "order answer", value: UInt64(tag))
         }
     }

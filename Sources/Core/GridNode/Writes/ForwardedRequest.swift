@@ -21,6 +21,8 @@ struct ForwardedRequest: Sendable {
     let beganAt: Instant
     let endsAt: Instant
     var options: ForwardedRequestOptions
+    /// What the user knows of the size of the answer.
+    private(set) var size = RequestSize.ignored
     /// What the ``RequestForwarder`` has tried so far.
     var history = RequestForwarder.History()
     /// The request's ticket in ``LockWaits``, if it has waited for a key lock.
@@ -46,6 +48,17 @@ struct ForwardedRequest: Sendable {
 
     var isForUser: Bool {
         if case .user = client { true } else { false }
+    }
+
+    /// Sets what the user knows of the size of the answer, and with that when the request may be postponed.
+    mutating func adopt(_ size: RequestSize) {
+        self.size = size
+        if operation.isPostponable { options.postponability = size.postponability }
+    }
+
+    /// A write that an earlier attempt may have made is never postponed, because the user would then repeat it.
+    var postponability: RequestSize.Postponability {
+        options.doubt == nil && !history.mayHaveWritten ? options.postponability : .never
     }
 
     /// The slots of all its keys.
@@ -92,6 +105,8 @@ struct ForwardedRequestOptions: Hashable, Sendable {
     var nearFloor: Version?
     /// What a plain read needs of the value.
     var part = ValuePart.whole
+    /// When the receiver may answer ``ForwardedAnswer/postponed(byteCount:)``; see ``RequestPostponement``.
+    var postponability = RequestSize.Postponability.never
 }
 
 /// An entry that an operation has written, as it is sent back to an entry node that owns the key.
@@ -118,6 +133,7 @@ struct OrderedCopy: Hashable, Sendable {
 ///     6  unsettled
 ///     7  watched      the timestamp of the absence, and then an answer with tag 1 or 2
 ///     8  part         the length of the value, an entry with the part that was asked for, and marks
+///     9  postponed    the likely length of the answer, or 0 if the sender knows it
 ///
 /// A copy is the number of its step; then 1 and an entry, 0 and an entry without the value because the step
 /// brought it, or 2 and a delta.
@@ -137,6 +153,8 @@ enum ForwardedAnswer: Hashable, Sendable {
     case notPrimary
     /// Nothing was done this time, but the earlier attempt that ``ForwardedRequestOptions/doubt`` names may have been executed.
     case inDoubt
+    /// Nothing was done, because the answer would be large; the entry node begins the request again once it has room.
+    case postponed(byteCount: Int)
 
     /// The answer to a request whose outcome is unknown.
     static func timedOut(silent: [NodeID]) -> ForwardedAnswer {

@@ -118,6 +118,16 @@ enum KeyOperation: Hashable, Sendable {
         if case .read(_, isThorough: false) = self { true } else { false }
     }
 
+    /// Whether the answer may contain values, and the request may be postponed for them; one that holds locks may not.
+    var isPostponable: Bool {
+        switch self {
+        case .read: true
+        case .update(let update): SlotTransaction.Step.update(update).tellsValue
+        case .transaction(let transaction):
+            (transaction.locking?.previews ?? transaction.steps).contains(where: \.tellsValue)
+        }
+    }
+
     /// Whether executing it twice in a row has the same effect as executing it once.
     var isRepeatable: Bool {
         guard case .update(let update) = self else { return !isUpdate }

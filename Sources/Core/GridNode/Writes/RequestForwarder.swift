@@ -197,7 +197,7 @@ struct RequestForwarder: ~Copyable {
         let age = now.instant.elapsed(since: forwarded.beganAt)
         let mayGoOn: Bool
         switch answer {
-        case .decided, .read, .unsettled:
+        case .decided, .read, .unsettled, .postponed:
             preconditionFailure("an order that has its answer is not tried again")
         case .again:
             mayGoOn = replica.clock.stamp(at: now.wall) <= forwarded.options.deadline
@@ -277,6 +277,8 @@ struct RequestForwarder: ~Copyable {
             return .route(forwarded)
         case .again, .inDoubt:
             return .retry(forwarded, after: answer)
+        case .postponed:
+            return forwarded.postponability == .never ? timeOut(forwarded) : .answer(forwarded, answer)
         }
     }
 
@@ -424,6 +426,7 @@ struct RequestForwarder: ~Copyable {
         )
         var options = forwarded.options
         options.doubt = forwarded.history.doubt(inheriting: options)
+        options.postponability = forwarded.postponability
         if forwarded.isForUser { options.takesDeltas = options.wantsCopies }
         // A millisecond less, because the clock counts whole ones.
         let deadline =
@@ -572,7 +575,7 @@ struct RequestForwarder: ~Copyable {
         forwarded.history.abandoned = nil
         switch answer {
         case .decided(let decided, _) where forwarded.operation.isAnswered(by: decided): return answer
-        case .again, .notPrimary: forwarded.history.doubt = nil
+        case .again, .notPrimary, .postponed: forwarded.history.doubt = nil
         case .decided, .read, .unsettled, .inDoubt: break
         }
         return nil

@@ -167,12 +167,4 @@ extension SlotTransaction.Step {
                 labelUse: update.rule.operates ? .operates : update.labelling == .none ? .none : .stores)
         }
     }
-
-    /// Whether the answer may contain a value.
-    fileprivate var tellsValue: Bool {
-        switch self {
-        case .read: true
-        case .update(let update): update.reportsPrevious || update.isRead
-        }
-    }
 }

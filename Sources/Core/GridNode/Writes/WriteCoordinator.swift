@@ -307,6 +307,11 @@ struct WriteCoordinator: ~Copyable {
         _ forwarded: ForwardedRequest, after findings: ReplicaQuery.Findings?, over rpc: inout PeerRPC,
         at now: Moment
     ) -> ForwardingStep? {
+        if findings == nil,
+            let byteCount = RequestPostponement.byteCount(of: forwarded, at: replica, rpc.links, now.wall)
+        {
+            return .answer(forwarded, .postponed(byteCount: byteCount))
+        }
         let directWrite = replica.directWrites.begin()
         defer {
             replica.directWrites.end(directWrite)
@@ -393,6 +398,9 @@ struct WriteCoordinator: ~Copyable {
         for (key, version) in forwarded.borrowed { replica.store.evict(key.span, upTo: version) }
         switch forwarded.client {
         case .user(let id):
+            if case .postponed(let byteCount) = answer {
+                return rpc.postpone(id, as: forwarded.size.postponed(byteCount: byteCount))
+            }
             var told = AnswerAdoption(replica: replica).adopt(
                 answer, of: forwarded, isDecidedHere: isDecidedHere, at: now.wall)
             if case .failed = told, forwarded.operation.isPlainRead, now.instant < forwarded.endsAt {

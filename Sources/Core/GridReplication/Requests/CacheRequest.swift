@@ -271,6 +271,11 @@ package struct UpdateResult: Hashable, Sendable {
 }
 
 extension CacheAnswer {
+    /// The size with which the request is to begin again, if it was postponed.
+    package var postponedSize: RequestSize? {
+        if case .failed(.postponed(let size)) = self { size } else { nil }
+    }
+
     /// How many bytes of values the answer contains.
     package var valueByteCount: Int {
         switch self {

@@ -8,6 +8,9 @@ private import GridIdentity
 /// It tries to lock all slots at once. If one is busy, it releases the higher ones and waits for that one. So no transaction
 /// waits while it holds a higher slot, which rules out deadlocks. Locks time out at their primaries, so no state here has to
 /// survive a crash.
+///
+/// If a primary postpones its part because the reads are large, all locks are released before the next attempt. The driver
+/// begins that with the size that it was told, once it has room for the answers.
 package struct CrossSlotTransaction: Sendable {
     package enum Outcome: Hashable, Sendable {
         /// What came of each step; `nil` when a requirement did not hold and nothing was done.
@@ -41,6 +44,8 @@ package struct CrossSlotTransaction: Sendable {
     private enum Phase: Sendable {
         case locking
         case waiting
+        /// The locks are being released after a postponement.
+        case yielding
         case finishing
         case releasing(then: Outcome)
     }
@@ -112,15 +117,23 @@ package struct CrossSlotTransaction: Sendable {
         switch phase {
         case .locking: return receiveLocks(answers)
         case .waiting: return obstacle(answers[0]).map { release(then: $0) } ?? begin()
+        case .yielding: return begin()
         case .finishing: return receiveResults(answers)
         case .releasing(let outcome): return .ended(outcome)
         }
     }
 
     private mutating func receiveLocks(_ answers: [CacheAnswer]) -> Progress {
-        if let outcome = answers.lazy.filter({ $0 != SlotTransaction.busyAnswer }).compactMap(obstacle).first
-        {
+        let decided = answers.indices.filter {
+            answers[$0] != SlotTransaction.busyAnswer && answers[$0].postponedSize == nil
+        }
+        if let outcome = decided.lazy.compactMap({ [self] in obstacle(answers[$0]) }).first {
             return release(then: outcome)
+        }
+        if answers.contains(where: { $0.postponedSize != nil }) {
+            // The holder may have locks from an earlier attempt or transaction in any part.
+            phase = .yielding
+            return .ask(parts.map { request(.release, $0) })
         }
         guard let busy = answers.firstIndex(of: SlotTransaction.busyAnswer) else {
             phase = .finishing
@@ -196,11 +209,13 @@ package struct CrossSlotTransaction: Sendable {
         if act == .attempt, let growing = part.stepIndices.first(where: { steps[$0].mayGrow }) {
             named = [steps[growing].key]
         }
+        let previews =
+            act == .attempt ? part.stepIndices.compactMap { steps[$0].preview } : []
         return .transaction(
             SlotTransaction(
                 requiring: act == .release ? [] : part.requirements,
                 steps: hasSteps ? part.stepIndices.map { steps[$0] } : part.keys.map { .read(key: $0) },
-                locking: SlotTransaction.Locking(act, holder: holder, keys: named)),
+                locking: SlotTransaction.Locking(act, holder: holder, keys: named, previews: previews)),
             concern: act == .commit ? concern : .one)
     }
 }

@@ -69,6 +69,17 @@ package struct SlotTransaction: Hashable, Sendable {
             }
         }
 
+        /// Whether the answer may contain a value.
+        package var tellsValue: Bool {
+            switch self {
+            case .read: true
+            case .update(let update): update.reportsPrevious || update.isRead
+            }
+        }
+
+        /// A step that changes nothing, and returns the same values; `nil` if this one returns none.
+        var preview: Step? { !tellsValue ? nil : isUpdate ? .read(key: key) : self }
+
         /// How many bytes of keys and values the step brings along.
         package var byteCount: Int {
             guard case .update(let update) = self else { return key.count }
@@ -107,8 +118,11 @@ package struct SlotTransaction: Hashable, Sendable {
         package let holder: UInt64
         /// What a commit releases; when locks are taken, a key that the commit may grow, so that a full primary refuses in time.
         package let keys: [[UInt8]]
+        /// What will be read under the locks; if that is large, the primary postpones an attempt instead of taking them.
+        package let previews: [Step]
 
-        package init(_ act: Act, holder: UInt64, keys: [[UInt8]] = []) {
+        package init(_ act: Act, holder: UInt64, keys: [[UInt8]] = [], previews: [Step] = []) {
+            self.previews = previews
             self.act = act
             self.holder = holder
             self.keys = keys

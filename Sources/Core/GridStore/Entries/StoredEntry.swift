@@ -76,13 +76,19 @@ extension Entry {
                 dictionary: dictionary))
     }
 
+    var outline: EntryOutline {
+        @inline(__always) get {
+            EntryOutline(
+                version: version, expiry: metadata.expiry, byteCount: uncompressedByteCount,
+                hasItemMark: isLabelled && label.hasItemMark, kind: collectionKind)
+        }
+    }
+
     /// Calls `body` with a part of the value; returns whether much more than that part had to be decompressed.
     func visit(_ part: ValuePart, _ dictionary: LZ4Dictionary, _ body: (Span<UInt8>, EntryOutline) -> Void)
         -> Bool
     {
-        let outline = EntryOutline(
-            version: version, expiry: metadata.expiry, byteCount: uncompressedByteCount,
-            hasItemMark: isLabelled && label.hasItemMark, kind: collectionKind)
+        let outline = outline
         let range = isCollection ? 0..<0 : part.range(inByteCount: outline.byteCount)
         guard isCompressed, !isLabelledRawValue, !range.isEmpty else {
             // Safe because the caller keeps the entry in place.

@@ -10,13 +10,17 @@ final class CommandValues {
     private var readByteCount = 0
     /// The size of the largest read or transaction that has begun, which reserves room before its bytes have arrived.
     private var reservedByteCount = 0
+    /// The sizes with which a transaction's attempts to lock were postponed, by the first key of each.
+    private var lockedReadSizes: [[UInt8]: RequestSize] = [:]
     private var recordedByteCount = 0
 
     init(in account: ClientAccount) { self.account = account }
 
     /// Notes the next requests of the command with this number.
     func begin(_ requests: [CacheRequest], ofCommand number: UInt64) {
-        if exchange(&commandNumber, with: number) != number { (readByteCount, reservedByteCount) = (0, 0) }
+        if exchange(&commandNumber, with: number) != number {
+            (readByteCount, reservedByteCount, lockedReadSizes) = (0, 0, [:])
+        }
         // A transaction carries what the command has made of its reads, also of those that the session answered itself.
         for request in requests {
             if case .transaction = request { reservedByteCount = max(reservedByteCount, request.byteCount) }
@@ -36,6 +40,17 @@ final class CommandValues {
         reservedByteCount = max(reservedByteCount, byteCount)
         record()
         return true
+    }
+
+    func expect(_ size: RequestSize, ofLockedReads key: [UInt8]) { lockedReadSizes[key] = size }
+
+    func lockedReadSize(of key: [UInt8]) -> RequestSize { lockedReadSizes[key] ?? .unknown }
+
+    /// Like ``admitsRead(ofByteCount:)``, for a transaction that is about to take its locks.
+    func admitsLockedReads() -> Bool {
+        let byteCount = lockedReadSizes.values.reduce(0) { $0 + $1.byteCount }
+        // A transaction that has its room may hold locks by now, and must not wait again.
+        return byteCount <= reservedByteCount || admitsRead(ofByteCount: byteCount)
     }
 
     /// Stops counting the values, once the command waits for no request.

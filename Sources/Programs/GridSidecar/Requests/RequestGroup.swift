@@ -61,9 +61,20 @@ final class RequestGroup: @unchecked Sendable {
         _ completion: @escaping ([CacheAnswer]) -> Void
     ) {
         let group = RequestGroup(requests, reading, on: plane, of: node, at: wall, completion)
-        // Start a large group in the next iteration: preparing it took time, and the loop's cached clock is stale until then.
         let isLarge = requests.reduce(0) { $0 + $1.keyCount } > maximumKeyCount
-        if isLarge { group.submitTurn() } else { group.beginMore() }
+        group.begin(isLarge: isLarge)
+    }
+
+    private func begin(isLarge: Bool) {
+        // A transaction that was postponed waits before it takes its locks again.
+        guard requests.first?.attemptsLocks != true || reading.values.admitsLockedReads() else {
+            _ = plane.loop.schedule(after: ClientBuffers.retryInterval) {
+                if $0 { self.begin(isLarge: isLarge) }
+            }
+            return
+        }
+        // Start a large group in the next iteration: preparing it took time, and the loop's cached clock is stale until then.
+        if isLarge { submitTurn() } else { beginMore() }
     }
 
     private func submitTurn() {
@@ -84,7 +95,7 @@ final class RequestGroup: @unchecked Sendable {
             if valueByteCount > reading.maximumByteCount, requests[index].onlyReads {
                 let maximum = reading.maximumByteCount
                 receive(.failed(.valueTooLarge(byteCount: valueByteCount, maximum: maximum)), at: index)
-            } else if let answer = node.performLocally(requests[index], part: reading.part, at: wall) {
+            } else if let answer = performLocally(requests[index]) {
                 receive(answer, at: index)
             } else {
                 ask(index)
@@ -96,10 +107,24 @@ final class RequestGroup: @unchecked Sendable {
 
     private var pendingCount: Int { begunCount - answeredCount }
 
+    /// During a shortage the plane takes the reads that a change may build on, because it postpones large ones even at their primary.
+    private func performLocally(_ request: CacheRequest) -> CacheAnswer? {
+        if _slowPath(node.bufferBudget.clients.isShort), request.onlyReads {
+            guard case .read = request else { return nil }
+        }
+        return node.performLocally(request, part: reading.part, at: wall)
+    }
+
     private func ask(_ index: Int) {
         pendingKeyCount += requests[index].keyCount
-        let admits = requests[index].onlyReads ? reading.values.admitsRead : nil
-        plane.perform(requests[index], part: reading.part, admittedBy: admits) { [self] answer in
+        // A change waits only once it has been postponed, because it may be what frees the command's values.
+        let admits = { [values = reading.values, request = requests[index]] (byteCount: Int) in
+            byteCount == 0 && !request.onlyReads
+                || values.admitsRead(ofByteCount: byteCount * request.copyCount)
+        }
+        let size =
+            requests[index].attemptsLocks ? reading.values.lockedReadSize(of: requests[index].key) : .unknown
+        plane.perform(requests[index], part: reading.part, size: size, admittedBy: admits) { [self] answer in
             pendingKeyCount -= requests[index].keyCount
             receive(answer, at: index)
             // If the answer came synchronously, the running `beginMore()` continues by itself.
@@ -109,7 +134,8 @@ final class RequestGroup: @unchecked Sendable {
 
     private func receive(_ answer: CacheAnswer, at index: Int) {
         valueByteCount += answer.valueByteCount
-        reading.values.add(byteCount: answer.valueByteCount)
+        reading.values.add(byteCount: answer.valueByteCount * requests[index].copyCount)
+        if let size = answer.postponedSize { reading.values.expect(size, ofLockedReads: requests[index].key) }
         answers[index] = answer
         answeredCount += 1
     }
@@ -119,9 +145,20 @@ extension CacheRequest {
     fileprivate var keyCount: Int {
         if case .transaction(let transaction, _) = self { transaction.steps.count } else { 1 }
     }
-}
 
-extension CacheRequest {
+    /// How many times the answer counts; a command such as `SUNIONSTORE` holds a collection in several forms at once.
+    fileprivate var copyCount: Int {
+        if case .update(let update, _) = self, update.isRead { 4 } else { 1 }
+    }
+
+    fileprivate var attemptsLocks: Bool {
+        if case .transaction(let transaction, _) = self {
+            transaction.locking?.act == .attempt
+        } else {
+            false
+        }
+    }
+
     /// Whether it neither changes nor locks anything, so that it can be refused at any moment.
     fileprivate var onlyReads: Bool {
         if case .transaction(let transaction, _) = self, transaction.locking != nil {

@@ -152,7 +152,8 @@ package struct BufferLedger<Client: Hashable & Sendable>: Sendable {
     /// Returns whether a command that holds or expects large values may read more; if not, it has to ask again.
     package mutating func admitsReads(of client: Client) -> Bool {
         guard isShort else { return true }
-        guard !isShortForBegunReads else { return false }
+        // A command that holds nothing yet waits for those that do.
+        guard !isShortForBegunReads, entries[client]?.sums.answers ?? 0 > 0 else { return false }
         // A reader that has stalled, or was evicted, has no answers in transit.
         if reader.flatMap({ entries[$0] })?.sums.answers ?? 0 == 0 { reader = client }
         return reader == client
