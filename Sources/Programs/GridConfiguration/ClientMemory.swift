@@ -11,6 +11,9 @@ package struct ClientMemory: Hashable, Sendable {
     /// The longest request, transaction or reply that fits into the container; `nil` outside one.
     package let messageByteCount: Int?
 
+    /// The most that the copies of a published message for all other members may take; unlike a reply, they are not copied again.
+    package var broadcastByteCount: Int? { messageByteCount.map { 2 * $0 } }
+
     package init(_ configuration: SidecarConfiguration) {
         let valueByteCount = configuration.storage.maximumValueByteCount
         containerByteCount = configuration.containerByteCount

@@ -39,6 +39,7 @@ extension SidecarConfiguration {
                 maximumRequestByteCount: min(requestByteCount, fitting)),
             isCluster: resp.isCluster)
         session.maximumReplyByteCount = min(session.maximumReplyByteCount, fitting)
+        session.maximumBroadcastByteCount = ClientMemory(self).broadcastByteCount ?? .max
         session.redirects = resp.redirects
         session.zone = node.zone
         session.keySpaceTimesToLive = Dictionary(

@@ -17,6 +17,8 @@ package struct SessionConfiguration: Hashable, Sendable {
     package var outputHighWaterByteCount: Int
     /// The most bytes of values that one command may be answered with.
     package var maximumReplyByteCount: Int
+    /// The most bytes that the copies of one published message may take, of which each other member gets one.
+    package var maximumBroadcastByteCount = Int.max
     /// Whether clients of Redis Cluster are told which node owns which keys.
     package var isCluster: Bool
     /// Whether cluster clients get `MOVED` when their slot map is out of date.

@@ -139,3 +139,12 @@ package enum AdministrativeAnswer: Hashable, Sendable {
         }
     }
 }
+
+extension AdministrativeRequest {
+    /// The size of the messages that it publishes.
+    package var messageByteCount: Int {
+        if case .publish(let message) = self { return message.content.count }
+        guard case .publishCommitted(let messages) = self else { return 0 }
+        return messages.reduce(0) { $0 + $1.content.count }
+    }
+}

@@ -624,7 +624,10 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
 
     private func administer(_ request: AdministrativeRequest) {
         if request == .changeTracking { adoptTracking() }
+        // A message may wait for a slow member, and counts meanwhile, so that other publishers wait too.
+        awaitedByteCount = request.messageByteCount
         administration.answer(request, of: id, on: plane) { [self] answer in
+            awaitedByteCount = 0
             guard !isClosed else { return }
             session.resume(with: answer)
             advance()
@@ -688,7 +691,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             ? .waiting
             : session.hasRequestsUnderWay || hasYielded
                 ? .working : session.isAwaitingAnswer || session.isPostponed ? .waiting : .needsInput
-        var holding = holding(isServed: activity == .working)
+        let isPublishing = awaitedByteCount > 0 && !isAwaitingDrain
+        var holding = holding(isServed: activity == .working || isPublishing)
         account.record(holding)
         let lacksRoom = activity == .needsInput && holding.hasLargeInput && !account.admitsInput()
         let hasTurn = roster.turns.admits(

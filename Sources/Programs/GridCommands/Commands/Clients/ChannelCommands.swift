@@ -1,5 +1,6 @@
 private import GridCollections
-private import GridReplication
+private import GridNode
+import GridReplication
 
 // Pub/sub commands. A message reaches the subscribers at every node of the cluster, at most once.
 extension CommandTable {
@@ -19,12 +20,25 @@ extension CommandTable {
         }
     }
 
-    static func publish(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        .administer(
-            .publish(
-                ChannelMessage(
-                    channel: request.bytes(at: 1), content: request.bytes(at: 2),
-                    isSharded: request.isKeyword("SPUBLISH", at: 0))))
+    static func publish(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
+        -> CommandOutcome
+    {
+        let message = ChannelMessage(
+            channel: request.bytes(at: 1), content: request.bytes(at: 2),
+            isSharded: request.isKeyword("SPUBLISH", at: 0))
+        if request.byteCount > RequestSize.smallByteCount { try checkSize(of: message, client) }
+        return .administer(.publish(message))
+    }
+
+    private static func checkSize(of message: ChannelMessage, _ client: borrowing ClientState)
+        throws(CommandError)
+    {
+        let memberCount = client.facilities.replica?.ownership.addresses.count ?? 1
+        let maximum = client.configuration.maximumBroadcastByteCount / max(memberCount - 1, 1)
+        guard message.channel.count + message.content.count > maximum else { return }
+        throw CommandError(
+            "ERR in this container a message to \(memberCount) members may have \(maximum) bytes; store it under a key and publish the key"
+        )
     }
 
     /// `PUBSUB (CHANNELS | SHARDCHANNELS) [pattern]`.
