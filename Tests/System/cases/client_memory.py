@@ -1,10 +1,11 @@
 """Cases of clients that would make a node buffer more than its process may hold."""
 
+import signal
 import socket
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import closing, suppress
 from http import HTTPStatus
 
 from Tests.System.cases.doors import PUT, SET, TEXT, Link
@@ -238,3 +239,77 @@ def many_keys_at_once(stage: Stage) -> None:
     repeated: Reply = [page for _ in keys * 3]
     _in_parallel(stage, "long MGET", 60, lambda _: stage.client(nodes[0]).call("MGET", *keys * 3), repeated)
     _report_peak(stage, "long MGET", nodes, CONTAINER)
+
+
+def _burst(
+    stage: Stage, what: str, nodes: Sequence[Node], count: int, commands: Callable[[int], list[Command]]
+) -> None:
+    """Clients at these nodes send their commands at once; they may time out, but most must succeed."""
+
+    def is_served(number: int) -> bool:
+        with closing(nodes[number % len(nodes)].resp()) as client:
+            return not any(isinstance(reply, ErrorReply) for reply in client.pipeline(commands(number)))
+
+    with ThreadPoolExecutor(count) as threads:
+        served = sum(threads.map(is_served, range(count)))
+    stage.report(f"{what}: {served} of {count} clients served", holds=served > count / 2)
+
+
+def commands_on_large_values(stage: Stage) -> None:
+    """30 clients copy and combine values of 8 MB at full nodes in containers of 256 MiB: they wait."""
+    nodes, size = _full_nodes(stage, 3, has_default_limit=True), min(stage.vary(8_000_000), 10_000_000)
+    writer, members = stage.client(nodes[0]), [stage.dice.randbytes(10_000) for _ in range(size // 10_000)]
+    script = "return #redis.call('get', KEYS[1]) + redis.call('incr', KEYS[2])"
+    loads: dict[str, Callable[[int], list[Command]]] = {
+        "COPY": lambda one: [("COPY", "string", f"copy:{one}")],
+        "BITOP": lambda one: [("BITOP", "NOT", f"bits:{one}", "string")],
+        "a script": lambda one: [("EVAL", script, 2, "string", f"counter:{one}")],
+        "a transaction": lambda one: [("MULTI",), ("GET", "string"), ("INCR", f"counter:{one}"), ("EXEC",)],
+        "WATCH": lambda _: [("WATCH", "string")],
+        "COPY of a set": lambda one: [("COPY", "set", f"twin:{one}")],
+        "SUNIONSTORE": lambda one: [("SUNIONSTORE", f"union:{one}", "set")],
+    }
+    for name, commands in loads.items():
+        for entry in nodes:
+            writer.expect("OK", "SET", "string", b"".join(members))
+            writer.perform([("SADD", "set", *members)])
+            _burst(stage, f"{name} at {entry.name}", [entry], 30, commands)
+        _report_peak(stage, name, nodes, CONTAINER)
+
+
+def hot_large_value(stage: Stage) -> None:
+    """Clients at eight nodes in containers of 256 MiB read one value of 15 MB, and publish megabytes."""
+    nodes, page = _full_nodes(stage, 8, has_default_limit=True), stage.dice.randbytes(15_000_000)
+    writer = stage.client(nodes[0])
+    writer.expect("OK", "SET", "page", page)
+    time.sleep(1)
+    _burst(stage, "GET", nodes, 32, lambda _: [("GET", "page")])
+    _burst(stage, "GETEX", nodes, 32, lambda _: [("GETEX", "page", "EX", 1_000)])
+    _burst(stage, "PUBLISH", nodes, 32, lambda _: [("PUBLISH", "news", page[:6_000_000])])
+    is_refused = isinstance(writer.call("PUBLISH", "news", page), ErrorReply)
+    stage.report(f"a message of 15 MB is {'' if is_refused else 'not '}refused", holds=is_refused)
+    _report_peak(stage, "all nodes", nodes, CONTAINER)
+
+
+def large_values_beside_slow_member(stage: Stage) -> None:
+    """One of four nodes in containers of 256 MiB is paused most of the time, while clients move megabytes."""
+    *nodes, slow = _full_nodes(stage, 4, has_default_limit=True)
+    page, keys = stage.dice.randbytes(stage.vary(3_000_000)), [f"page:{number}" for number in range(8)]
+    stage.client(nodes[0]).perform([("SET", key, page) for key in keys])
+
+    def load() -> None:
+        _burst(stage, "PUBLISH", nodes, 90, lambda _: [("PUBLISH", "news", page)])
+        _burst(stage, "MGET", nodes, 30, lambda one: [("MGET", keys[one % 8], keys[(one + 1) % 8])])
+        _burst(stage, "COPY", nodes, 30, lambda one: [("COPY", keys[one % 8], f"copy:{one}")])
+
+    with ThreadPoolExecutor(1) as thread:
+        loading = thread.submit(load)
+        for _ in range(1_000):
+            if loading.done():
+                break
+            slow.process.send_signal(signal.SIGSTOP)
+            time.sleep(0.2)
+            slow.process.send_signal(signal.SIGCONT)
+            time.sleep(0.1)
+        loading.result()
+    _report_peak(stage, "all nodes", [*nodes, slow], CONTAINER)

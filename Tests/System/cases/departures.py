@@ -117,6 +117,13 @@ def leave_while_blocked(stage: Stage) -> None:
                 taken += 1 - writer.number("LLEN", queue)
             figure = f"{ending.value} behind {count} writes: {taken} elements taken, {lost} writes lost"
             stage.report(figure, holds=not taken + lost)
+        (first, second), link = _new_keys(2), Link(node.port("resp"))
+        # No cluster of three has that many replicas.
+        link.send(SET.store(first.encode(), b"1") + encode(("WAIT", 9, 0)) + SET.store(second.encode(), b"2"))
+        time.sleep(0.1)
+        link.end(ending)
+        lost = _count_missing(writer, [first, second])
+        stage.report(f"{ending.value} in WAIT: {lost} writes lost", holds=not lost)
     _report_clients(stage, node, 1)
 
 
