@@ -16,14 +16,6 @@ extension ShardedStore {
         }
     }
 
-    /// The outline of the live entry of `key`; it does not count as a read.
-    package func outline(forKey key: Span<UInt8>, at now: WallTime) -> EntryOutline? {
-        let fingerprint = fingerprint(of: key)
-        return shard(of: fingerprint.slot).withLock { _ in
-            heldEntry(key, fingerprint).flatMap { $0.isLive(at: now) ? $0.outline : nil }
-        }
-    }
-
     /// Calls `body` with the entry of `key` as it is replicated; returns whether there is one.
     ///
     /// Tombstones and expired entries are included. With the time `readAt` the call counts as a read at that time, and a live

@@ -69,6 +69,18 @@ struct LargeAnswerTests {
         #expect(cluster.leftovers == [0, 0, 0, 0])
     }
 
+    @Test("A transaction that names a value thousands of times is postponed for what it can return")
+    func repeatedValue() {
+        fill(for: .transaction)
+        let steps = [SlotTransaction.Step](repeating: .read(key: key), count: 16_000)
+
+        let answer = ask(.transaction(SlotTransaction(steps: steps), concern: .one), .unknown)
+
+        #expect(
+            answer?.postponedSize?.byteCount == 2
+                * cluster.replicas[0].store.configuration.maximumValueByteCount)
+    }
+
     @Test("A small answer is not postponed", arguments: Form.allCases)
     func smallAnswer(form: Form) throws {
         fill(for: form, byteCount: 100_000)

@@ -30,7 +30,8 @@ struct AnswerEstimate {
             byteCount = self.byteCount(
                 of: transaction.locking?.previews ?? transaction.steps, exceeding: limit)
         }
-        return byteCount > limit ? byteCount : nil
+        // A transaction may name one value thousands of times, but its answer is cut off.
+        return byteCount > limit ? min(byteCount, 2 * replica.store.configuration.maximumValueByteCount) : nil
     }
 
     /// Exact if the result exceeds `limit`; reads of collections are only tried if the whole collections would exceed it.
@@ -55,11 +56,13 @@ struct AnswerEstimate {
 
     /// The length of the string under `key`; zero if there is none.
     func stringByteCount(ofKey key: Span<UInt8>) -> Int {
-        replica.store.outline(forKey: key, at: wall).flatMap { $0.kind == nil ? $0.byteCount : nil } ?? 0
+        EntryOutlines(of: replica.store, at: wall).outline(ofKey: key).flatMap {
+            $0.kind == nil ? $0.byteCount : nil
+        } ?? 0
     }
 
     private func entryByteCount(ofKey key: [UInt8]) -> Int {
-        replica.store.outline(forKey: key.span, at: wall)?.byteCount ?? 0
+        EntryOutlines(of: replica.store, at: wall).outline(ofKey: key.span)?.byteCount ?? 0
     }
 
     private func resultByteCount(of read: EntryUpdate) -> Int {

@@ -24,8 +24,8 @@ import GridWire
 ///     40    a `Locking` and a transaction
 ///     41    a script as bytes, and a transaction whose steps name its keys and then the first key again
 ///
-/// A request that may be postponed ends with its `Postponability` in one byte, before which a plain read must have its part. An attempt to lock adds a
-/// transaction of its ``GridReplication/SlotTransaction/Locking/previews``. An older receiver skips all that.
+/// A request that may be postponed ends with its `Postponability` in one byte, before which a plain read must have its part.
+/// An attempt to lock adds a transaction of its ``GridReplication/SlotTransaction/Locking/previews``. An older receiver skips both.
 ///
 /// With a floor, the receiver decides from its own copy if that has at least this version. It answers
 /// ``ForwardedAnswer/again`` if it is behind, and ``ForwardedAnswer/unsettled`` if it is not an owner, has
