@@ -2,14 +2,18 @@
 package struct ClientMemory: Hashable, Sendable {
     /// What the process needs beside 1.1 times its memory limit.
     private static let programByteCount = 48 << 20
-    /// How many copies of large values a node holds while clients and peers transfer them.
-    private static let transitValueCount = 10
+    /// How many copies of large values an I/O thread holds while clients and peers transfer them.
+    private static let transitValueCount = 5
+    /// The default memory limit leaves room for so many threads.
+    private static let leastThreadCount = 2
 
     private let containerByteCount: Int?
     /// `resp.max_backlog_mb`, if the operator has set it.
     private let chosenBacklogByteCount: Int?
     /// The longest request, transaction or reply that fits into the container; `nil` outside one.
     package let messageByteCount: Int?
+    /// How many I/O threads have room for their values in transit; `nil` outside a container, or if the operator has sized the node.
+    package let threadCount: Int?
 
     /// The most that the copies of a published message for all other members may take; unlike a reply, they are not copied again.
     package var broadcastByteCount: Int? { messageByteCount.map { 2 * $0 } }
@@ -20,15 +24,18 @@ package struct ClientMemory: Hashable, Sendable {
         let isChosen = configuration.origin(of: "resp.max_backlog_mb") != .standard
         chosenBacklogByteCount = isChosen ? configuration.resp.maximumBacklogInMebibytes << 20 : nil
         let limit = configuration.storage.memoryLimitInBytes
+        let spareByteCount = containerByteCount.map { $0 - limit - limit / 10 - Self.programByteCount }
         // A message is in memory up to three times, and two threads may each have one.
-        messageByteCount = containerByteCount.map {
-            max(($0 - limit - limit / 10 - Self.programByteCount) / 6, valueByteCount + 1 << 20)
+        messageByteCount = spareByteCount.map { max($0 / 6, valueByteCount + 1 << 20) }
+        let isSized = configuration.origin(of: "storage.max_memory_mb") != .standard
+        threadCount = (isSized ? nil : spareByteCount).map {
+            max($0 / (Self.transitValueCount * valueByteCount), Self.leastThreadCount)
         }
     }
 
     /// The memory limit that leaves room in a container for values in transit: between a quarter and half of it.
     static func memoryLimit(inContainerOf byteCount: Int, valueByteCount: Int) -> Int {
-        let rest = byteCount - programByteCount - transitValueCount * valueByteCount
+        let rest = byteCount - programByteCount - leastThreadCount * transitValueCount * valueByteCount
         return min(max(rest / 11 * 10, byteCount / 4), byteCount / 2)
     }
 

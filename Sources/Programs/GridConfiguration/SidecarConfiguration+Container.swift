@@ -15,6 +15,11 @@ extension SidecarConfiguration {
         storage.memoryLimitInMebibytes = fitting ?? standard
     }
 
+    /// The number of I/O threads of a process that may use `coreCount` cores.
+    package func threadCount(onCores coreCount: Int) -> Int {
+        network.threadCount > 0 ? network.threadCount : min(coreCount, ClientMemory(self).threadCount ?? .max)
+    }
+
     /// A warning if the process, which needs more than its memory limit, may outgrow the container.
     func warnings(inContainerOf byteCount: Int) -> [ConfigurationProblem] {
         guard storage.memoryLimitInBytes > byteCount / 4 * 3 else { return [] }

@@ -103,11 +103,11 @@ struct Daemon {
         self.orders = orders
         self.ordered = ordered
         let eventLog = NodeEventLog(log)
-        let threadCount = configuration.network.threadCount
+        let threadCount = configuration.threadCount(onCores: EventLoopGroup.coreCount)
         let allowance = ClientAllowance.claim(
             clientCount: configuration.respServerConfiguration?.maximumClientCount ?? 0,
             beside: DescriptorReserve(
-                threadCount: threadCount == 0 ? EventLoopGroup.coreCount : threadCount, memberCount: 1))
+                threadCount: threadCount, memberCount: 1))
         allowanceEvents = allowance.events
         if var respConfiguration = configuration.respServerConfiguration {
             guard let clientCount = allowance.clientCount else {
@@ -137,7 +137,8 @@ struct Daemon {
         let others = configuration.node.seedAddresses.filter { [configuration] seed in
             seed != configuration.node.address
         }
-        let options = configuration.memberOptions
+        var options = configuration.memberOptions
+        options.ioThreadCount = threadCount
         node = try NodeDriver.running(options) { reported in
             switch reported {
             case .changed(.replaced(let winner, let previous)) where previous.name.hasSameBytes(as: name):

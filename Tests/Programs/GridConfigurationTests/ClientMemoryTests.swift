@@ -34,6 +34,20 @@ struct ClientMemoryTests {
     }
 
     @Test(
+        "A default node has no more threads than its container has room for; what the operator sets stays",
+        arguments: [
+            (nil, "--io-threads=0", 32), (256, "--io-threads=0", 2), (1_024, "--io-threads=0", 5),
+            (8_192, "--io-threads=0", 32), (256, "--io-threads=8", 8),
+            (256, "--storage-max-memory-mb=128", 32),
+        ] as [(Int?, String, Int)])
+    func threads(container: Int?, flag: String, expected: Int) throws {
+        var sources = ConfigurationSources()
+        (sources.flags, sources.containerByteCount) = ([flag], container.map { $0 << 20 })
+
+        #expect(try sources.configuration().threadCount(onCores: 32) == expected)
+    }
+
+    @Test(
         "Only a container limits a request or reply, and never below one value",
         arguments: [(nil, nil), (128, 17), (256, 22), (2_048, 145)] as [(Int?, Int?)])
     func messages(container: Int?, expected: Int?) throws {

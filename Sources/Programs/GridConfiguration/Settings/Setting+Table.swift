@@ -64,7 +64,8 @@ extension Setting {
             "Allow unauthenticated listeners on non-loopback addresses, and world-readable secret files."),
         Setting(
             "io_threads", \.network.threadCount, .count(in: 0...64),
-            "Number of I/O threads; 0 means one per CPU core, limited by the cgroup's CPU quota and to 64."),
+            "Number of I/O threads; 0 means one per CPU core, limited by the cgroup's CPU and memory, and to 64."
+        ),
         Setting(
             "leave_timeout", \.node.leaveTimeout, .automaticDuration(in: .zero ... .seconds(3_600)),
             "Time limit for a graceful shutdown, handoff included, or auto to go on while the handoff makes progress; "
