@@ -139,7 +139,7 @@ struct Daemon {
         }
         var options = configuration.memberOptions
         options.ioThreadCount = threadCount
-        node = try NodeDriver.running(options) { reported in
+        node = try NodeDriver.running(options) { [options] reported in
             switch reported {
             case .changed(.replaced(let winner, let previous)) where previous.name.hasSameBytes(as: name):
                 ordered.yield(.end(.replaced(by: winner)))
