@@ -15,8 +15,6 @@ struct SetAlgebra: Sendable {
         case sum, minimum, maximum
     }
 
-    private typealias Members = SetOperands.Members
-
     var weights: [Double]
     var aggregate = Aggregate.sum
     private var limit = Int.max
@@ -53,11 +51,11 @@ struct SetAlgebra: Sendable {
             var operands = known
             try operands.receive(answers)
             guard operands.isComplete else { return self.reply(as: reply, knowing: operands, to: client) }
-            let members = combine(operands)
-            var result = CollectionResult(number: Int64(min(members.count, limit)))
-            for (member, score) in members where reply != .number {
+            let tally = combine(operands, ranked: kind == .sortedSet && reply != .number)
+            var result = CollectionResult(number: Int64(min(tally.rows.count, limit)))
+            for row in tally.rows where reply != .number {
+                let (member, bytes) = (tally.member(of: row), Score(row.score).bytes)
                 result.append(member.span)
-                let bytes = Score(score).bytes
                 if reply == .scoredPairs { result.append(bytes.span) }
             }
             reply.write(result, to: &client.reply)
@@ -80,52 +78,53 @@ struct SetAlgebra: Sendable {
     func store(in target: [UInt8]) -> CommandOutcome {
         .runOptimistically(
             OptimisticTransaction(of: keys + [target]) { workspace, client throws(CommandError) in
-                var operands = SetOperands(keys, of: kind, for: rule)
-                // The loop ends because every round learns more about the operands.
-                while !operands.isComplete {
-                    var answers: [CacheAnswer] = []
-                    for request in operands.requests(for: client) {
-                        answers.append(try workspace.require(request))
-                    }
-                    try operands.receive(answers)
-                }
-                var filling = CollectionOperation(.put, of: kind)
-                for (member, score) in combine(operands) {
-                    filling.append(member.span)
-                    if kind == .sortedSet { filling.append(Score(score)) }
-                }
+                let filling = try filling(from: &workspace, for: client)
                 try workspace.replace(target, by: filling, for: &client)
             })
     }
 
-    private func combine(_ operands: SetOperands) -> Members {
-        var (members, places) = (Members(), [[UInt8]: (index: Int, count: Int)]())
+    /// The operation that adds the result; the operands are freed before it runs.
+    private func filling(from workspace: inout Workspace, for client: borrowing ClientState)
+        throws(CommandError) -> CollectionOperation
+    {
+        var operands = SetOperands(keys, of: kind, for: rule)
+        // The loop ends because every round learns more about the operands.
+        while !operands.isComplete {
+            var answers: [CacheAnswer] = []
+            for request in operands.requests(for: client) { answers.append(try workspace.require(request)) }
+            try operands.receive(answers)
+        }
+        var filling = CollectionOperation(.put, of: kind)
+        let tally = combine(operands, ranked: kind == .sortedSet)
+        for row in tally.rows {
+            let member = tally.member(of: row)
+            filling.append(member.span)
+            if kind == .sortedSet { filling.append(Score(row.score)) }
+        }
+        return filling
+    }
+
+    private func combine(_ operands: SetOperands, ranked: Bool) -> MemberTally {
         var sources = zip(operands.operands, weights).map {
-            (members: $0.members ?? [], count: $0.count, weight: $1)
+            (members: $0.members ?? SetOperands.Members(), count: $0.count, weight: $1)
         }
         // Floating-point sums depend on the order, and Redis begins with the smallest set.
         if rule != .difference { sources.sort { $0.count < $1.count } }
+        let lists = sources.map(\.members.names)
+        var tally = MemberTally(
+            of: lists, capacity: lists.prefix(rule == .union ? .max : 1).reduce(0) { $0 + $1.count })
         for (number, source) in sources.enumerated() {
-            for (member, given) in source.members {
-                let product = given * source.weight
-                let score = number == 0 || rule == .union ? product.zeroIfUndefined : product
-                guard let place = places[member] else {
-                    guard number == 0 || rule == .union else { continue }
-                    places[member] = (members.count, 1)
-                    members.append((member, score))
-                    continue
-                }
-                places[member] = (place.index, place.count + 1)
-                members[place.index].score = merged(members[place.index].score, score)
+            let mayBeNew = number == 0 || rule == .union
+            for position in source.members.names.indices {
+                let product = source.members.score(at: position) * source.weight
+                tally.count(
+                    at: position, inList: number, score: mayBeNew ? product.zeroIfUndefined : product,
+                    mayBeNew: mayBeNew, merge: merged)
             }
         }
-        if rule != .union {
-            members.removeAll { places[$0.member]?.count != (rule == .difference ? 1 : keys.count) }
-        }
-        guard kind == .sortedSet else { return members }
-        return members.sorted {
-            $0.score != $1.score ? $0.score < $1.score : $0.member.lexicographicallyPrecedes($1.member)
-        }
+        tally.finish(
+            keepingCount: rule == .union ? nil : rule == .difference ? 1 : keys.count, ranked: ranked)
+        return tally
     }
 
     private func merged(_ left: Double, _ right: Double) -> Double {

@@ -7,7 +7,13 @@ import GridStore
 /// An intersection or a difference can contain only members of one key, the *leader*: the smallest set, or the first one for a
 /// difference. So a much larger set is not listed; the leader's members are looked up in it instead.
 struct SetOperands: Sendable {
-    typealias Members = [(member: [UInt8], score: Double)]
+    struct Members: Sendable {
+        fileprivate(set) var names = ItemList()
+        /// Empty for a set.
+        fileprivate var scores: [Double] = []
+
+        func score(at position: Int) -> Double { position < scores.count ? scores[position] : 1 }
+    }
 
     struct Operand: Sendable {
         let key: [UInt8]
@@ -51,7 +57,7 @@ struct SetOperands: Sendable {
 
     /// Takes the answers to the ``requests(for:)``.
     mutating func receive(_ answers: [CacheAnswer]) throws(CommandError) {
-        let asked = leader.members ?? []
+        let asked = leader.members?.names ?? ItemList()
         var listed: Int?
         for ((index, question), answer) in zip(questions, answers) {
             switch question {
@@ -68,8 +74,9 @@ struct SetOperands: Sendable {
                 try answer.collection.forEachItem { item in
                     defer { position += 1 }
                     guard let item, position < asked.count else { return }
-                    members.append(
-                        (asked[position].member, kind == .set ? 1 : Score(bytes: item)?.number ?? 0))
+                    let name = asked[position]
+                    members.names.append(name.span)
+                    if kind != .set { members.scores.append(Score(bytes: item)?.number ?? 0) }
                 }
                 operands[index].members = members
             }
@@ -100,24 +107,25 @@ struct SetOperands: Sendable {
             return CollectionOperation(.list, of: kind, kind == .set ? [] : .withValues, first: limit)
         case .lookup(let kind):
             var operation = CollectionOperation(.get, of: kind)
-            for (member, _) in leader.members ?? [] { operation.append(member.span) }
+            for member in leader.members?.names ?? ItemList() { operation.append(member.span) }
             return operation
         }
     }
 
     private mutating func note(listing result: CollectionResult, of kind: CollectionKind, at index: Int) {
-        let items = result.copiedItems
-        let members: Members =
-            kind == .set
-            ? items.map { ($0, 1) }
-            : stride(from: 0, to: items.count - 1, by: 2).map { position in
-                let bytes = items[position + 1]
-                return (items[position], Score(bytes: bytes.span)?.number ?? 0)
+        var members = Members()
+        result.forEachItem { item in
+            guard let item else { return }
+            if kind == .set || members.scores.count == members.names.count {
+                members.names.append(item)
+            } else {
+                members.scores.append(Score(bytes: item)?.number ?? 0)
             }
+        }
         // Only the first listing has a limit, whatever a peer answers.
         let isLeftOut = result.number > 0 && operands[index].kind == nil
         operands[index].kind = kind
-        operands[index].count = isLeftOut ? Int(result.number) : members.count
+        operands[index].count = isLeftOut ? Int(result.number) : members.names.count
         operands[index].members = isLeftOut ? nil : members
     }
 }

@@ -146,8 +146,8 @@ struct SortedSetCommands {
         return .runOptimistically(
             OptimisticTransaction(of: [source, target]) { workspace, client throws(CommandError) in
                 var filling = CollectionOperation(.put, of: .sortedSet)
-                for item in try workspace.operate(operation, on: source, for: client).copiedItems {
-                    filling.append(item.span)
+                try workspace.operate(operation, on: source, for: client).forEachItem {
+                    if let item = $0 { filling.append(item) }
                 }
                 try workspace.replace(target, by: filling, for: &client)
             })

@@ -87,54 +87,67 @@ struct Sorting: Sendable {
     }
 
     private func carryOut(_ workspace: inout Workspace, _ client: inout ClientState) throws(CommandError) {
-        let sorted = try sortedElements(&workspace, client).dropFirst(offset).prefix(count < 0 ? .max : count)
-        var values: [[UInt8]?] = []
-        for element in sorted {
-            if outputs.isEmpty { values.append(element) }
-            for pattern in outputs { values.append(try value(of: element, by: pattern, &workspace, client)) }
-        }
+        let (values, isMissing) = try values(&workspace, client)
         if let target {
             var filling = CollectionOperation(.push, of: .list)
-            for case let bytes in values.map({ $0 ?? [] }) { filling.append(bytes.span) }
+            for value in values { filling.append(value.span) }
             return try workspace.replace(target, by: filling, for: &client)
         }
         client.reply.beginArray(count: values.count)
-        for value in values {
-            if let value { client.reply.writeBulk(value) } else { client.reply.writeNull() }
+        for (value, isMissing) in zip(values, isMissing) {
+            if isMissing { client.reply.writeNull() } else { client.reply.writeBulk(value.span) }
         }
     }
 
-    private func sortedElements(_ workspace: inout Workspace, _ client: borrowing ClientState)
-        throws(CommandError) -> [[UInt8]]
+    /// What is returned or stored; a value that is missing is empty.
+    private func values(_ workspace: inout Workspace, _ client: borrowing ClientState) throws(CommandError)
+        -> (ItemList, isMissing: [Bool])
     {
-        guard let entry = try workspace.require(client.read(key)).entry else { return [] }
+        var (values, isMissing) = (ItemList(), [Bool]())
+        guard let entry = try workspace.require(client.read(key)).entry else { return (values, isMissing) }
         guard let kind = entry.kind, kind != .hash else { throw .wrongType }
         let listing =
             kind == .set
             ? CollectionOperation(.list, of: .set) : CollectionOperation(.range, of: kind, second: -1)
-        var elements = try workspace.operate(listing, on: key, for: client).copiedItems
+        let elements = ItemList(try workspace.operate(listing, on: key, for: client))
+        var order = try ascendingOrder(of: elements, in: kind, &workspace, client)
+        if isDescending { order.reverse() }
+        let patterns = outputs.isEmpty ? [[UInt8(ascii: "#")]] : outputs
+        for position in order.dropFirst(offset).prefix(count < 0 ? .max : count) {
+            for pattern in patterns {
+                let found = try value(of: Array(elements[position]), by: pattern, &workspace, client)
+                let bytes = found ?? []
+                values.append(bytes.span)
+                isMissing.append(found == nil)
+            }
+        }
+        return (values, isMissing)
+    }
+
+    private func ascendingOrder(
+        of elements: ItemList, in kind: CollectionKind, _ workspace: inout Workspace,
+        _ client: borrowing ClientState
+    ) throws(CommandError) -> [Int] {
         guard !keepsOrder else {
             // A set has no order of its own.
-            if kind == .set { elements.sort { $0.lexicographicallyPrecedes($1) } }
-            return isDescending ? elements.reversed() : elements
+            guard kind == .set else { return Array(elements.indices) }
+            return elements.indices.sorted { elements[$0].lexicographicallyPrecedes(elements[$1]) }
         }
-        var rows: [(number: Double, text: [UInt8], element: [UInt8])] = []
+        var (numbers, texts) = ([Double](), ItemList())
         for element in elements {
-            var weight = element
-            if let weights { weight = try value(of: element, by: weights, &workspace, client) ?? [] }
+            var weight = Array(element)
+            if let weights { weight = try value(of: weight, by: weights, &workspace, client) ?? [] }
             guard let number = isAlphabetic || weight.isEmpty ? 0 : Score(spelledIn: weight.span)?.number
             else {
                 throw CommandError("ERR One or more scores can't be converted into double")
             }
-            rows.append((number, isAlphabetic ? weight : [], element))
+            if isAlphabetic { texts.append(weight.span) } else { numbers.append(number) }
         }
-        rows.sort {
-            guard $0.number == $1.number else { return $0.number < $1.number }
-            return $0.text == $1.text
-                ? $0.element.lexicographicallyPrecedes($1.element)
-                : $0.text.lexicographicallyPrecedes($1.text)
+        return elements.indices.sorted {
+            if isAlphabetic, texts[$0] != texts[$1] { return texts[$0].lexicographicallyPrecedes(texts[$1]) }
+            if !isAlphabetic, numbers[$0] != numbers[$1] { return numbers[$0] < numbers[$1] }
+            return elements[$0].lexicographicallyPrecedes(elements[$1])
         }
-        return isDescending ? rows.reversed().map(\.element) : rows.map(\.element)
     }
 
     /// Resolves a `BY` or `GET` pattern: `#` is the element, which otherwise replaces the first `*` in a key or in `key->field`.
