@@ -60,6 +60,39 @@ struct BackpressureTests {
                 == "-ERR the values total 15 bytes, more than the reply limit of 10\r\n")
     }
 
+    @Test(
+        "A script or transaction that writes too much changes nothing",
+        arguments: [
+            "SETRANGE {}_ 300000 x", "SETBIT {}_ 2400000 1", "COPY string {}_", "SUNIONSTORE {}_ set",
+            "script",
+        ])
+    func writeLimit(form: String) {
+        let harness = SessionHarness(configuration: SessionConfiguration(maximumReplyByteCount: 1_000_000))
+        harness.command("SETRANGE string 300000 x")
+        harness.command("SADD set " + String(repeating: "m", count: 300_000))
+        let command = form == "script" ? "EVAL redis.call('setrange',KEYS[1],300000,'x') 1 {}_" : form
+        func execute(keyCount: Int) -> String {
+            harness.command("MULTI")
+            for number in 0..<keyCount { harness.command(command.replacing("{}_", with: "k\(number)")) }
+            return harness.command("EXEC")
+        }
+
+        #expect(
+            execute(keyCount: 11).hasPrefix("-ERR the script or transaction writes more than 1000000 bytes"))
+        #expect(harness.command("EXISTS k0") == ":0\r\n")
+        #expect(execute(keyCount: 3).hasPrefix("*3"))
+        #expect(harness.command("EXISTS k0 k1 k2") == ":3\r\n")
+    }
+
+    @Test("A value that a script overwrites counts once against the limit of its writes")
+    func overwrites() {
+        let harness = SessionHarness(configuration: SessionConfiguration(maximumReplyByteCount: 1_000))
+        harness.command("MULTI")
+        for _ in 0..<20 { harness.command("EVAL redis.call('set',KEYS[1],string.rep('x',600)) 1 k") }
+
+        #expect(harness.command("EXEC").hasPrefix("*20"))
+    }
+
     @Test("Asking for the next step while a command waits is a programmer error")
     func nextWhileWaiting() async {
         await #expect(processExitsWith: .failure) {

@@ -107,10 +107,7 @@ struct TransactionExecutor {
         }
         var byteCount = 0
         return transaction.steps.filter(\.mayGrow).allSatisfy { step in
-            byteCount += step.byteCount
-            if case .update(let update) = step, case .edit(let edit) = update.value {
-                byteCount += min(edit.offset, store.configuration.maximumValueByteCount)
-            }
+            byteCount += step.byteCount + min(step.offset, store.configuration.maximumValueByteCount)
             return admission.hasRoom(for: byteCount, in: KeySpace(of: step.key.span))
         }
     }

@@ -80,6 +80,13 @@ package struct SlotTransaction: Hashable, Sendable {
         /// A step that changes nothing, and returns the same values; `nil` if this one returns none.
         var preview: Step? { !tellsValue ? nil : isUpdate ? .read(key: key) : self }
 
+        /// How far into the value it writes, beyond the bytes that it brings along.
+        package var offset: Int {
+            guard case .update(let update) = self, update.rule.mayLeaveGap else { return 0 }
+            let operand = update.operand
+            return update.rule.offset(with: operand.span)
+        }
+
         /// How many bytes of keys and values the step brings along.
         package var byteCount: Int {
             guard case .update(let update) = self else { return key.count }

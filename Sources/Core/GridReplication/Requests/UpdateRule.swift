@@ -58,6 +58,17 @@ package struct UpdateRule: Hashable, Sendable {
 
     package var editsBits: Bool { if case .editBits = action { true } else { false } }
 
+    /// Whether it may write behind the end of the value, which fills the gap with zeros.
+    @inlinable package var mayLeaveGap: Bool {
+        if case .overwrite = action { true } else if case .editBits = action { true } else { false }
+    }
+
+    /// How far into the value it writes, beyond the bytes that it brings along.
+    package func offset(with operand: Span<UInt8>) -> Int {
+        if case .overwrite(let offset) = action { return offset }
+        return editsBits ? BitEdit(operand: operand)?.writtenEnd ?? 0 : 0
+    }
+
     package var boundsCounter: Bool { if case .ifAtMost = condition { true } else { false } }
 
     /// Whether it only reads a collection.

@@ -41,13 +41,4 @@ package enum ValueEdit: Hashable, Sendable {
 
         package static var wrongKind: Outcome { .collection(CollectionResult(.wrongKind)) }
     }
-
-    /// How far into the value it writes, beyond the bytes that it brings along.
-    package var offset: Int {
-        switch self {
-        case .overwrite(_, let offset): offset
-        case .editBits(let operand): BitEdit(operand: operand.span)?.writtenEnd ?? 0
-        case .add, .addDecimal, .append, .operate: 0
-        }
-    }
 }

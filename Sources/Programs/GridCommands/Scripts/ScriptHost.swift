@@ -31,7 +31,7 @@ final class ScriptHost: Sendable {
             }
             var workspace = Workspace(
                 input.keys, input.entries, knowing: findings, mayDiverge: input.mayDiverge, at: input.wall,
-                maximumValueByteCount: client.configuration.limits.maximumBulkByteCount)
+                limitedBy: client.configuration)
             do throws(CommandError) {
                 try interpreter.run(call, bytes, on: &workspace, for: &client)
             } catch {

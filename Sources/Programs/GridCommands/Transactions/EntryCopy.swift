@@ -34,6 +34,9 @@ struct EntryCopy: Sendable {
         current = entry
     }
 
+    /// The length of the string that the commit would store.
+    var writtenByteCount: Int { isChanged ? current?.value.count ?? 0 : 0 }
+
     mutating func apply(_ change: EntryChange, newValue: [UInt8]) {
         var label = current?.label
         switch change {

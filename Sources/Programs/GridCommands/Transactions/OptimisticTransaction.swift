@@ -188,7 +188,7 @@ struct OptimisticTransaction: Sendable {
         let mayDiverge = client.facilities.replica.map { CollectionEntries(of: $0.store).mayDiverge } ?? false
         var workspace = Workspace(
             keys, entries, knowing: findings, mayDiverge: mayDiverge, at: client.now,
-            maximumValueByteCount: client.configuration.limits.maximumBulkByteCount)
+            limitedBy: client.configuration)
         if client.facilities.keyEvents.watchesRequests {
             workspace.events = EventJournal(names: client.eventNames)
         }
@@ -203,6 +203,12 @@ struct OptimisticTransaction: Sendable {
         client.transactionMicroseconds = nil
         swap(&client.reply, &replies)
         client.transactionEvents = workspace.events?.events ?? []
+        guard !workspace.isOverfull else {
+            let error = CommandError(
+                "ERR the script or transaction writes more than \(client.configuration.maximumReplyByteCount) bytes; nothing was done. Split it"
+            )
+            return try unlock(&client) { _ throws(CommandError) in throw error }
+        }
         guard !workspace.isInterrupted else {
             // Restore the random generator, so that the next run makes the same random choices.
             swap(&client.random, &random)

@@ -42,6 +42,8 @@ enum TransactionForm: Sendable {
         // At one of several primaries a watched key can expire between its check and the steps, which would then find it absent.
         if !transaction.watchedKeys.isEmpty, !client.canDecideTogether(allKeys) { isSimple = false }
         if isSimple, transaction.needsJournal(for: client) { isSimple = false }
+        // Only a workspace finds out how much the edits add, and refuses too much; it holds about three copies of that.
+        if plan.reach / 3 > client.configuration.maximumReplyByteCount { isSimple = false }
         self = isSimple && plan.hasSteps ? .steps(plan) : .optimisticTransaction(of: keys)
     }
 }
@@ -66,6 +68,15 @@ struct TransactionPlan: Sendable {
     private var steps: [SlotTransaction.Step] = []
 
     var hasSteps: Bool { !steps.isEmpty }
+
+    /// The most that edits behind the ends of strings can add to them.
+    var reach: Int {
+        var offsets: [[UInt8]: Int] = [:]
+        for step in steps where step.offset > RequestSize.largeByteCount {
+            offsets[step.key] = max(offsets[step.key] ?? 0, min(step.offset, Int(Int32.max)))
+        }
+        return offsets.values.reduce(0, +)
+    }
 
     /// Adds a command by running its handler on `client`, which must be a throwaway copy.
     mutating func add(_ request: RESPRequest, _ client: inout ClientState) -> Addition {

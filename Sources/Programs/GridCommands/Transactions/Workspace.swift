@@ -15,6 +15,8 @@ struct Workspace: Sendable {
 
     private let now: WallTime
     private let maximumValueByteCount: Int
+    /// How many more bytes of values and elements the commands may write.
+    private var room: Int
     private let mayDiverge: Bool
     private var keys: [[UInt8]]
     /// In the order of the keys.
@@ -39,7 +41,12 @@ struct Workspace: Sendable {
     var reads: ReadJournal?
 
     /// Whether the run does not count, because something has to be fetched first.
-    var isInterrupted: Bool { !missingKeys.isEmpty || findings.question != nil || isTooLarge }
+    var isInterrupted: Bool { lacksAnswers || isTooLarge || room < 0 }
+
+    /// Whether the commands have written too much, and would do so again in another run.
+    var isOverfull: Bool { room < 0 && !lacksAnswers }
+
+    private var lacksAnswers: Bool { !missingKeys.isEmpty || findings.question != nil }
 
     /// How many different keys the commands have used; four elements of their longest reply count as one more.
     var weight: Int {
@@ -56,10 +63,11 @@ struct Workspace: Sendable {
     init(
         _ keys: [[UInt8]], _ answers: [CacheAnswer], knowing findings: OptimisticTransactionResults,
         mayDiverge: Bool,
-        at now: WallTime, maximumValueByteCount: Int
+        at now: WallTime, limitedBy configuration: borrowing SessionConfiguration
     ) {
         self.now = now
-        self.maximumValueByteCount = maximumValueByteCount
+        maximumValueByteCount = configuration.limits.maximumBulkByteCount
+        room = configuration.maximumReplyByteCount
         self.mayDiverge = mayDiverge
         self.keys = keys
         self.findings = findings
@@ -112,7 +120,7 @@ struct Workspace: Sendable {
         guard isInterrupted else { return true }
         guessCount -= 1
         // A run at the primary stops at once, because the primary declines the script and need not discover further keys.
-        return guessCount >= 0 && findings.question == nil && !findings.answersAtOnce
+        return guessCount >= 0 && room >= 0 && findings.question == nil && !findings.answersAtOnce
             && keys.count <= CrossSlotTransaction.maximumKeyCount
     }
 
@@ -172,6 +180,7 @@ struct Workspace: Sendable {
     }
 
     private mutating func decide(_ update: EntryUpdate) -> CacheAnswer? {
+        guard room >= 0 else { return nil }
         let index = index(of: update.key)
         let (rule, current) = (update.rule, copies[index].current)
         var (operand, label) = (update.operand, [UInt8]?.none)
@@ -203,7 +212,9 @@ struct Workspace: Sendable {
         let change = decision.decide(held: held, value: current?.value.span, operand: operand.span) {
             version
         }
+        room += copies[index].writtenByteCount
         copies[index].apply(change, newValue: operand)
+        room -= copies[index].writtenByteCount
         if label != nil, decision.result.isApplied {
             // Only an entry with a label is stored although it has expired.
             let isPast = copies[index].current?.expiry.map { $0 <= now } ?? false
@@ -231,6 +242,7 @@ struct Workspace: Sendable {
         guard hasChanged, let version = change.version else {
             return CollectionReport(result: result)
         }
+        room -= operand.count
         var entry = FoundEntry(value: [], version: version, expiry: change.expiry)
         entry.kind = head.kind
         (copies[index].current, copies[index].isChanged) = (result.hasElements ? entry : nil, true)
