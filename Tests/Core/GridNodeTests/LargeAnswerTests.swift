@@ -81,6 +81,28 @@ struct LargeAnswerTests {
                 * cluster.replicas[0].store.configuration.maximumValueByteCount)
     }
 
+    @Test("A value that travels compressed is postponed by its own length", arguments: [false, true])
+    func compressedValue(isOrdered: Bool) {
+        let value = [UInt8](repeating: 7, count: 300_000)
+        _ = cluster.ask(.update(EntryUpdate(key: key, value: .store(value)), concern: .all), at: 0)
+
+        let answer = ask(isOrdered ? .orderedRead(key: key) : .read(key: key, level: .one), .unknown)
+
+        #expect(answer?.postponedSize?.byteCount == 300_000)
+    }
+
+    @Test("An edit far behind the end of a string is postponed, and one within it is not", arguments: [0, 2])
+    func gap(entry: Int) throws {
+        let edit = CacheRequest.update(
+            EntryUpdate(key: key, value: .edit(.overwrite([1], offset: 300_000))), concern: .one)
+
+        let size = try #require(ask(edit, .unknown, at: entry)?.postponedSize)
+
+        #expect(size.byteCount == 300_000)
+        #expect(ask(edit, size, at: entry)?.update.isApplied == true)
+        #expect(ask(edit, .unknown, at: entry)?.update.isApplied == true)
+    }
+
     @Test("A small answer is not postponed", arguments: Form.allCases)
     func smallAnswer(form: Form) throws {
         fill(for: form, byteCount: 100_000)

@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
+from functools import partial
 from http import HTTPStatus
 
 from Tests.System.cases.doors import PUT, SET, TEXT, Link
@@ -21,12 +22,14 @@ MEMORY_LIMIT = 128
 ALLOWANCE = 1.1 * MEMORY_LIMIT + 48
 
 
-def _full_nodes(stage: Stage, count: int = 1, *, has_default_limit: bool = False) -> list[Node]:
+def _full_nodes(
+    stage: Stage, count: int = 1, *, has_default_limit: bool = False, copies: int = 2
+) -> list[Node]:
     """Nodes that believe to be in a container of 256 MiB."""
     flags = ["--io-threads", "2"] + (
         [] if has_default_limit else ["--storage-max-memory-mb", str(MEMORY_LIMIT)]
     )
-    cluster = stage.cluster(0)
+    cluster = stage.cluster(0, copies=copies)
     host = stage.enter_context(container(CONTAINER * MEBIBYTE))
     for number in range(count):
         cluster.join(f"n{number}", stage.binaries, host=host, flags=flags)
@@ -274,6 +277,72 @@ def commands_on_large_values(stage: Stage) -> None:
             writer.expect("OK", "SET", "string", b"".join(members))
             writer.perform([("SADD", "set", *members)])
             _burst(stage, f"{name} at {entry.name}", [entry], 30, commands)
+        _report_peak(stage, name, nodes, CONTAINER)
+
+
+def compressible_values(stage: Stage) -> None:
+    """Many clients read values of 8 MB and of 200 kB that compress well, in containers of 256 MiB."""
+    nodes = _full_nodes(stage, 4, has_default_limit=True)
+    keys = [f"page:{number}" for number in range(8)]
+    for size, count, depth in ((stage.vary(8_000_000), 64, 1), (stage.vary(200_000), 32, 200)):
+        stage.client(nodes[0]).perform([("SET", key, b"c" * size) for key in keys])
+        reads: list[Command] = [("GET", key) for key in keys * 30]
+        for entry in nodes[:2]:
+            _burst(stage, f"GET at {entry.name}", [entry], count, partial(_window, reads, depth))
+        _report_peak(stage, f"values of {size} bytes", nodes, CONTAINER)
+
+
+def _window(commands: Sequence[Command], count: int, start: int) -> list[Command]:
+    return list(commands[start : start + count])
+
+
+def many_members(stage: Stage) -> None:
+    """16 clients combine two sorted sets of 400,000 members, in containers of 256 MiB."""
+    nodes, count = _full_nodes(stage, 3, has_default_limit=True), min(stage.vary(400_000), 410_000)
+    writer = stage.client(nodes[0])
+    pairs: list[int | str] = [part for one in range(count) for part in (one, f"{one:08}")]
+    loads: dict[str, Callable[[int], list[Command]]] = {
+        "ZINTERCARD": lambda _: [("ZINTERCARD", 2, "left", "right")],
+        "ZUNIONSTORE": lambda _: [("ZUNIONSTORE", "union", 2, "left", "right")],
+        "ZDIFF": lambda _: [("ZDIFF", 2, "left", "right")],
+        "ZRANGESTORE": lambda _: [("ZRANGESTORE", "union", "left", 0, -1)],
+        "SORT": lambda _: [("SORT", "left", "STORE", "union")],
+        "DUMP": lambda _: [("DUMP", "left")],
+    }
+    for name, commands in loads.items():
+        # Full nodes may evict the sets.
+        for key in ("left", "right"):
+            writer.perform(
+                ("ZADD", key, *pairs[start : start + 10_000]) for start in range(0, 2 * count, 10_000)
+            )
+        _burst(stage, name, nodes[:1], 16, commands)
+        _report_peak(stage, name, nodes, CONTAINER)
+
+
+def short_commands_make_large_values(stage: Stage) -> None:
+    """Clients write at an offset of 16 MB in new keys, with three copies, in containers of 256 MiB."""
+    nodes = _full_nodes(stage, 3, has_default_limit=True, copies=3)
+    offset = min(stage.vary(16_000_000), 16_000_000)
+    loads: dict[str, Callable[[int], list[Command]]] = {
+        "SETRANGE": lambda one: [("SETRANGE", f"range:{one}", offset, "x")],
+        "SETBIT": lambda one: [("SETBIT", f"bits:{one}", 8 * offset, 1)],
+        "BITFIELD": lambda one: [("BITFIELD", f"field:{one}", "SET", "u8", 8 * offset, 1)],
+    }
+    for name, commands in loads.items():
+        _burst(stage, name, nodes[:1], 64, commands)
+        _report_peak(stage, name, nodes, CONTAINER)
+    keys = [f"part:{number}" for number in range(100)]
+    writes: list[Command] = [("SETRANGE", key, offset, "x") for key in keys]
+    script = "for _, key in ipairs(KEYS) do redis.call('setrange', key, ARGV[1], 'x') end"
+    stage.client(nodes[0]).pipeline([("MULTI",), *writes[:4], ("EXEC",)])
+    _report_peak(stage, "a short transaction", nodes, CONTAINER)
+    batches: dict[str, list[Command]] = {
+        "a transaction": [("MULTI",), *writes, ("EXEC",)],
+        "a script": [("EVAL", script, len(keys), *keys, offset)],
+    }
+    for name, batch in batches.items():
+        is_refused = isinstance(stage.client(nodes[0]).pipeline(batch)[-1], ErrorReply)
+        stage.report(f"{name} is {'' if is_refused else 'not '}refused", holds=is_refused)
         _report_peak(stage, name, nodes, CONTAINER)
 
 

@@ -26,9 +26,9 @@ class Stage(ExitStack):
         self.findings: list[str] = []
         self._sandbox, self._seed = sandbox, seed
 
-    def cluster(self, count: int = 4, flags: Sequence[str] = ()) -> Cluster:
-        """A settled cluster on loopback, with two copies."""
-        cluster = self.enter_context(Cluster(2, flags))
+    def cluster(self, count: int = 4, flags: Sequence[str] = (), *, copies: int = 2) -> Cluster:
+        """A settled cluster on loopback."""
+        cluster = self.enter_context(Cluster(copies, flags))
         cluster.start(self.binaries, count)
         return cluster
 

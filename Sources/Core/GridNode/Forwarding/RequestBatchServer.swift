@@ -39,6 +39,8 @@ struct RequestBatchServer: ~Copyable {
     private var isLate = false
     /// The length of the latest reply to anything but a plain read, which serves as the estimate for the next one.
     private var decidedByteCount = 0
+    /// How much longer the values in `replies` become when the sender expands them.
+    private var savedByteCount = 0
 
     private var replica: Replica { executor.replica }
 
@@ -62,7 +64,7 @@ struct RequestBatchServer: ~Copyable {
         replies.removeAll()
         // A malformed batch may have left requests behind.
         if !polled.items.isEmpty { polled.removeAll() }
-        (marks, hasToldMarks) = (replica.historyCheck.marks, false)
+        (marks, hasToldMarks, savedByteCount) = (replica.historyCheck.marks, false, 0)
         lateAt = postponement.lateTime(of: message, at: now)
         while count > 0 {
             // The requests before may have been costly, in this message or in others that came with it.
@@ -198,6 +200,11 @@ struct RequestBatchServer: ~Copyable {
             {
                 return
             }
+            if _slowPath(rule.mayLeaveGap),
+                postponeGap(of: rule, operand, in: key, on: link, of: rpc.links, at: wall)
+            {
+                return
+            }
             guard isWelcome, var executionGuard else { break }
             executionGuard.isOrdered = !(isNear && rule.isRead)
             var decision = executor.decision(rule, at: wall)
@@ -261,11 +268,12 @@ struct RequestBatchServer: ~Copyable {
         var withheldByteCount = 0
         let result = executor.read(key, fingerprint, from: source, part: part, at: wall) {
             metadata, stored, wholeByteCount in
-            if _slowPath(stored.count > (isLate ? 0 : RequestPostponement.smallByteCount)),
-                isLate || start + stored.count > Self.maximumByteCount
-                    || RequestPostponement.isTooLarge(byteCount: stored.count, on: link, of: rpc.links)
-            {
-                return withheldByteCount = stored.count
+            let byteCount = metadata.readerByteCount(storedByteCount: stored.count)
+            if _slowPath(byteCount > (isLate ? 0 : RequestPostponement.smallByteCount)) {
+                guard !isLate, start + savedByteCount + byteCount <= Self.maximumByteCount,
+                    !RequestPostponement.isTooLarge(byteCount: byteCount, on: link, of: rpc.links)
+                else { return withheldByteCount = byteCount }
+                savedByteCount += byteCount - stored.count
             }
             if !hasToldMarks, executor.replica.historyCheck.isOld(metadata.version, at: wall) {
                 replies.write(RequestBatch.Reply.marks.rawValue)
@@ -310,6 +318,17 @@ struct RequestBatchServer: ~Copyable {
             (isLate || replies.count >= Self.maximumByteCount
             || RequestPostponement.isBackedUp(link, of: links))
             && postpone(byteCount: decidedByteCount, on: link, of: links)
+    }
+
+    /// Postpones an edit that would make its string much longer than the request is.
+    @inline(never)
+    private mutating func postponeGap(
+        of rule: UpdateRule, _ operand: Span<UInt8>, in key: Span<UInt8>, on link: LinkID,
+        of links: borrowing LinkTable, at wall: WallTime
+    ) -> Bool {
+        let byteCount = AnswerEstimate(replica: replica, wall: wall)
+            .gapByteCount(before: rule.offset(with: operand), inKey: key)
+        return byteCount > 0 && postpone(byteCount: byteCount, on: link, of: links)
     }
 
     /// Postpones a request that has changed nothing, and whose answer is too large; the size was not known before it ran.

@@ -37,6 +37,10 @@ struct AnswerEstimate {
     /// Exact if the result exceeds `limit`; reads of collections are only tried if the whole collections would exceed it.
     private func byteCount(of steps: [SlotTransaction.Step], exceeding limit: Int) -> Int {
         var (byteCount, collectionByteCount) = (0, 0)
+        for step in steps where step.offset > 0 {
+            let key = step.key
+            byteCount += gapByteCount(before: step.offset, inKey: key.span)
+        }
         for step in steps where step.tellsValue {
             if case .update(let update) = step, update.isRead {
                 collectionByteCount += entryByteCount(ofKey: update.key)
@@ -59,6 +63,14 @@ struct AnswerEstimate {
         EntryOutlines(of: replica.store, at: wall).outline(ofKey: key).flatMap {
             $0.kind == nil ? $0.byteCount : nil
         } ?? 0
+    }
+
+    /// How many zeros an edit at `offset` adds to a string, if they make a large value; the entry node may get a copy of it.
+    func gapByteCount(before offset: Int, inKey key: Span<UInt8>) -> Int {
+        guard offset > RequestSize.largeByteCount, offset <= replica.store.configuration.maximumValueByteCount
+        else { return 0 }
+        let byteCount = offset - stringByteCount(ofKey: key)
+        return byteCount > RequestSize.largeByteCount ? byteCount : 0
     }
 
     private func entryByteCount(ofKey key: [UInt8]) -> Int {

@@ -24,7 +24,8 @@ struct PartialAnswer {
         answer = .nothing(isSynced: replica.isSynced(slot))
         let (store, fingerprint) = (replica.store, replica.fingerprint(of: key))
         func take(_ metadata: EntryMetadata, _ bytes: Span<UInt8>, of byteCount: Int?, by held: inout Self) {
-            guard !isTooLarge(bytes.count) else { return held.withheldByteCount = bytes.count }
+            let size = metadata.readerByteCount(storedByteCount: bytes.count)
+            guard !isTooLarge(size) else { return held.withheldByteCount = size }
             (held.answer, held.wholeByteCount) = (
                 .held(StoredForm(metadata: metadata, copying: bytes)), byteCount
             )

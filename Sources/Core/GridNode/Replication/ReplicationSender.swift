@@ -321,10 +321,11 @@ struct ReplicationSender: ~Copyable {
 
     private func hasRoom(at index: Int, in window: LinkWindow, over rpc: borrowing PeerRPC) -> Bool {
         let (count, least) = (flushes[index].inFlightCount, configuration.maximumBatchesInFlight)
-        return count < least
-            || count < window.batchCount
-                && rpc.links.waitingByteCount(to: flushes[index].outbox.address) < least
-                    * configuration.batchByteLimit
+        guard count > 0, count < window.batchCount else { return count == 0 }
+        // A batch may be one large value, and a small node has no room for several of those for each peer.
+        let limit = max(
+            least * configuration.batchByteLimit, count < least ? replica.store.memoryLimitInBytes / 16 : 0)
+        return rpc.links.waitingByteCount(to: flushes[index].outbox.address) < limit
     }
 
     /// The slots in which the owner is sent only the versions of changes; `nil` for none.

@@ -210,7 +210,10 @@ struct ForwardedRequestExecutor: Sendable {
     /// For each of the others the entry node gets a tombstone, which makes it drop its older copy.
     func copies(of applied: Applied, for forwarded: borrowing ForwardedRequest) -> [OrderedCopy] {
         let (operation, takesDeltas) = (forwarded.operation, forwarded.options.takesDeltas)
-        var room = 2 * store.configuration.maximumValueByteCount - applied.answer.valueByteCount
+        let oneValue = store.configuration.maximumValueByteCount
+        // A short transaction can make many large values. A small node cannot buffer two, and would soon evict them anyway.
+        var room = min(
+            2 * oneValue - applied.answer.valueByteCount, max(oneValue, store.memoryLimitInBytes / 4))
         var copiedKeys = OrderedKeyMap<Bool>()
         // One copy per key is enough: that of its first write includes the later ones.
         return applied.writes.filter { copiedKeys.insert(true, forKey: $0.key) }.map { made in

@@ -118,13 +118,16 @@ enum KeyOperation: Hashable, Sendable {
         if case .read(_, isThorough: false) = self { true } else { false }
     }
 
-    /// Whether the answer may contain values, and the request may be postponed for them; one that holds locks may not.
+    /// Whether the answer may contain values, read or made, and the request may be postponed for them; one that holds locks may not.
     var isPostponable: Bool {
-        switch self {
+        let mayBeLarge = { (step: SlotTransaction.Step) in
+            step.tellsValue || step.offset > RequestSize.largeByteCount
+        }
+        return switch self {
         case .read: true
-        case .update(let update): SlotTransaction.Step.update(update).tellsValue
+        case .update(let update): mayBeLarge(.update(update))
         case .transaction(let transaction):
-            (transaction.locking?.previews ?? transaction.steps).contains(where: \.tellsValue)
+            (transaction.locking?.previews ?? transaction.steps).contains(where: mayBeLarge)
         }
     }
 

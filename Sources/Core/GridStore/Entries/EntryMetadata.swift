@@ -94,6 +94,12 @@ package struct EntryMetadata: Hashable, Sendable {
         encoding.hasLength ? encoding.claimedByteCount : storedByteCount
     }
 
+    /// How much a reader of the stored bytes holds: a value that travels compressed is expanded there.
+    @inline(__always)
+    package func readerByteCount(storedByteCount: Int) -> Int {
+        max(storedByteCount, encoding.claimedByteCount)
+    }
+
     /// Whether the stored bytes begin with an ``EntryLabel``.
     @inline(__always)
     package var isLabelled: Bool { if case .labelled = encoding { true } else { false } }
