@@ -99,8 +99,8 @@ struct LargeAnswerTests {
         let size = try #require(ask(edit, .unknown, at: entry)?.postponedSize)
 
         #expect(size.byteCount == 300_000)
-        #expect(ask(edit, size, at: entry)?.update.isApplied == true)
-        #expect(ask(edit, .unknown, at: entry)?.update.isApplied == true)
+        #expect(ask(edit, size, at: entry)?.version(atStep: 0) != nil)
+        #expect(ask(edit, .unknown, at: entry)?.version(atStep: 0) != nil)
     }
 
     @Test("A small answer is not postponed", arguments: Form.allCases)

@@ -63,25 +63,26 @@ struct BackpressureTests {
     @Test(
         "A script or transaction that writes too much changes nothing",
         arguments: [
-            "SETRANGE {}_ 300000 x", "SETBIT {}_ 2400000 1", "COPY string {}_", "SUNIONSTORE {}_ set",
+            "SETRANGE TARGET 300000 x", "SETBIT TARGET 2400000 1", "COPY {t}string TARGET",
+            "SUNIONSTORE TARGET {t}set",
             "script",
         ])
     func writeLimit(form: String) {
         let harness = SessionHarness(configuration: SessionConfiguration(maximumReplyByteCount: 1_000_000))
-        harness.command("SETRANGE string 300000 x")
-        harness.command("SADD set " + String(repeating: "m", count: 300_000))
-        let command = form == "script" ? "EVAL redis.call('setrange',KEYS[1],300000,'x') 1 {}_" : form
+        harness.command("SETRANGE {t}string 300000 x")
+        harness.command("SADD {t}set " + String(repeating: "m", count: 300_000))
+        let command = form == "script" ? "EVAL redis.call('setrange',KEYS[1],300000,'x') 1 TARGET" : form
         func execute(keyCount: Int) -> String {
             harness.command("MULTI")
-            for number in 0..<keyCount { harness.command(command.replacing("{}_", with: "k\(number)")) }
+            for number in 0..<keyCount { harness.command(command.replacing("TARGET", with: "{t}\(number)")) }
             return harness.command("EXEC")
         }
 
         #expect(
             execute(keyCount: 11).hasPrefix("-ERR the script or transaction writes more than 1000000 bytes"))
-        #expect(harness.command("EXISTS k0") == ":0\r\n")
+        #expect(harness.command("EXISTS {t}0") == ":0\r\n")
         #expect(execute(keyCount: 3).hasPrefix("*3"))
-        #expect(harness.command("EXISTS k0 k1 k2") == ":3\r\n")
+        #expect(harness.command("EXISTS {t}0 {t}1 {t}2") == ":3\r\n")
     }
 
     @Test("A value that a script overwrites counts once against the limit of its writes")
