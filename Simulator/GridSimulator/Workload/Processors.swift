@@ -4,47 +4,25 @@ import GridLink
 import GridNode
 import GridReplication
 import GridSimulatedCluster
-import GridStore
 
 /// The CPUs of the members of a scenario with a ``Scenario/capacity``, and the back-pressure by which they admit their clients.
 final class Processors {
-    /// The gate of one data plane.
-    private final class Admission {
-        let gate: RequestGate
-        /// When it is served next.
-        var dueAt: Instant?
-
-        init(_ gate: RequestGate) { self.gate = gate }
-    }
-
     private static let bytesPerUnit = 1_024
 
     /// How long one unit of work takes a data plane.
     private let unitTime: Duration
-    /// By member and plane.
-    private var admissions: [[Admission]]
+    private let gates: ClientGates
     /// By the number of an operation that is under way.
     private var charges: [Int: (gate: RequestGate, charge: RequestGate.Charge)] = [:]
 
-    init?(_ scenario: Scenario) {
-        guard let capacity = scenario.capacity else { return nil }
+    init?(_ scenario: Scenario, gates: ClientGates?) {
+        guard let capacity = scenario.capacity, let gates else { return nil }
         unitTime = .seconds(1) * scenario.planeCount / capacity
-        admissions = Array(repeating: [], count: scenario.nodeCount)
+        self.gates = gates
     }
 
     func began(_ life: MemberLife, in world: World) {
         world.members[life.member].threads = Array(repeating: SimulatedThread(), count: life.planes.count + 1)
-        let byteLimit = RequestGate.byteLimit(
-            memoryLimitInBytes: life.replica.store.memoryLimitInBytes, planeCount: life.planes.count)
-        admissions[life.member] = life.planes.indices.map { plane in
-            let gate = RequestGate(for: life.configuration.dataPlane, byteLimit: byteLimit)
-            gate.onDue = { [unowned self, unowned world] in serve(plane, of: life, at: world.now, in: world) }
-            return Admission(gate)
-        }
-    }
-
-    func ended(_ life: MemberLife) {
-        for admission in exchange(&admissions[life.member], with: []) { admission.gate.close() }
     }
 
     // MARK: Work
@@ -66,7 +44,7 @@ final class Processors {
         _ postponed: Int? = nil, byteCount: Int, at plane: Int, of life: MemberLife, in world: World,
         _ issue: @escaping () -> Void
     ) {
-        let gate = admissions[life.member][plane].gate
+        let gate = gates.gate(plane, of: life)
         let begin = { [unowned self, unowned world] in
             let number = postponed ?? world.history.operations.count
             issue()
@@ -111,24 +89,7 @@ final class Processors {
         return max(member.threads[index].longestTimerDelay, world.now.elapsed(since: dueAt))
     }
 
-    private func freeAt(_ plane: Int, of life: MemberLife, in world: World) -> Instant {
+    func freeAt(_ plane: Int, of life: MemberLife, in world: World) -> Instant {
         max(world.members[life.member].threads[Machine.plane(plane).index].freeAt, world.now)
-    }
-
-    private func serve(_ plane: Int, of life: MemberLife, at time: Instant, in world: World) {
-        func step(in world: World) {
-            guard !life.isOver,
-                !world.cluster.isDeferred(world.step(step), by: world.members[life.member], on: .plane(plane))
-            else { return }
-            let admission = admissions[life.member][plane]
-            guard admission.dueAt == time else { return }
-            admission.dueAt = nil
-            let next = admission.gate.serve(at: world.now) { freeAt(plane, of: life, in: world) }
-            if let next { serve(plane, of: life, at: max(next, world.now + .microseconds(1)), in: world) }
-        }
-        let admission = admissions[life.member][plane]
-        guard time < admission.dueAt ?? .distantFuture else { return }
-        admission.dueAt = time
-        world.schedule(at: time, step)
     }
 }

@@ -9,13 +9,35 @@ extension PlaneCalls {
         _ completion: @escaping (CacheAnswer?, World) -> Void
     ) {
         call(life, plane: plane, in: world, completion) { box, finish, world in
-            world.cluster.drivePlane(plane % life.planes.count, of: life) { plane, moment, effects in
-                switch plane.begin(request, at: moment, into: &effects) {
-                case .answered(let answer): finish(answer)
-                case .pending(let id): box.add(id, finish)
+            let plane = plane % life.planes.count
+            admit(request, at: life, plane: plane, in: world, finish) { [unowned world] finish in
+                world.cluster.drivePlane(plane, of: life) { plane, moment, effects in
+                    switch plane.begin(request, at: moment, into: &effects) {
+                    case .answered(let answer): finish(answer)
+                    case .pending(let id): box.add(id, finish)
+                    }
                 }
             }
         }
+    }
+
+    /// Calls `begin` once the plane's gate, if it has one, has room for the request.
+    private static func admit(
+        _ request: CacheRequest, at life: MemberLife, plane: Int, in world: World,
+        _ finish: @escaping (CacheAnswer?) -> Void,
+        _ begin: @escaping (@escaping (CacheAnswer?) -> Void) -> Void
+    ) {
+        guard let gate = world.gates?.gate(plane, of: life), !request.usesLocks else { return begin(finish) }
+        let take = { [unowned world] in
+            guard !life.isOver else { return finish(nil) }
+            let charge = gate.charge(byteCount: request.byteCount, at: world.now)
+            begin { [unowned world] answer in
+                if let answer { gate.release(charge, with: answer, at: world.now) }
+                finish(answer)
+            }
+        }
+        guard let lane = gate.obstacle(byteCount: request.byteCount, at: world.now) else { return take() }
+        gate.wait(in: lane, take)
     }
 
     /// The same for a survey, whose failure is `nil`, too.

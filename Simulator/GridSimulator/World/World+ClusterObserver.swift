@@ -14,6 +14,7 @@ extension World: ClusterObserver {
 
     package func began(_ life: MemberLife) {
         processors?.began(life, in: self)
+        gates?.began(life, in: self)
         inspector.began(life)
     }
 
@@ -24,7 +25,7 @@ extension World: ClusterObserver {
 
     package func ended(_ life: MemberLife) {
         abandonOperations(of: life)
-        processors?.ended(life)
+        gates?.ended(life)
         sequences.abandonCalls(of: life, in: self)
     }
 

@@ -30,6 +30,8 @@ package final class World {
     let sequences: SequenceDriver
     /// `nil` unless the members have a capacity.
     let processors: Processors?
+    /// `nil` unless their threads have a limited speed.
+    let gates: ClientGates?
 
     /// The key whose copies are followed: every change of what a member holds of it becomes a line of the account.
     @safe @exclusivity(unchecked) package var followedKey: Int?
@@ -57,7 +59,8 @@ package final class World {
         model = ModelChecker(scenario, keys: keys)
         sequences = SequenceDriver(scenario.workload, keys: keys, random: cluster.random)
         observer = OutcomeObserver(scenario, timeline: timeline)
-        processors = Processors(scenario)
+        gates = ClientGates(scenario)
+        processors = Processors(scenario, gates: gates)
         cluster.observer = self
     }
 

@@ -327,13 +327,6 @@ private final class Call: AnswerReceiver {
     }
 }
 
-extension CacheRequest {
-    /// Whether the request uses key locks, and so must bypass the gate, because requests in flight may be waiting for those locks.
-    fileprivate var usesLocks: Bool {
-        if case .transaction(let transaction, _) = self { transaction.locking != nil } else { false }
-    }
-}
-
 /// Receives the answers to requests, on the thread of the plane's loop.
 package protocol AnswerReceiver: AnyObject {
     func receive(_ answer: consuming CacheAnswer, for ticket: Int)

@@ -37,6 +37,11 @@ package enum CacheRequest: Hashable, Sendable {
         }
     }
 
+    /// Whether the request uses key locks, and so must bypass the gate, because requests in flight may be waiting for those locks.
+    package var usesLocks: Bool {
+        if case .transaction(let transaction, _) = self { transaction.locking != nil } else { false }
+    }
+
     /// Whether the request may change something.
     package var isUpdate: Bool {
         switch self {
