@@ -340,3 +340,9 @@ runs:
   - scenario: Simulator/regressions/zones-2.json
     seed: 2
     cause: a primary took a key for absent while a former owner, which had not adopted the placement yet, still served it
+  - scenario: Simulator/regressions/random-9100176.json
+    seed: 9100176
+    cause: the checker took a key for held throughout a read, although its holders were declared dead before it was written anew
+  - scenario: Simulator/regressions/random-9100180.json
+    seed: 9100180
+    cause: the simulator let bulk writes overload a slow thread without the back-pressure of a real node

@@ -49,7 +49,8 @@ extension Inspector {
         let versions = copies.compactMap(\.version)
         let newest = versions.max()
         context.isPresent = copies.contains { $0.version == newest && $0.isLive }
-        context.oldestVersion = versions.min()
+        (context.oldestVersion, context.newestVersion) = (versions.min(), newest)
+        context.holders = copies.filter { $0.version != nil }.map(\.member)
         context.earliestExpiry = copies.compactMap(\.expiry).min() ?? .maximum
         context.evictionCount = evictionCount(of: operation.key)
         context.isEvicted =
@@ -140,6 +141,12 @@ extension Inspector {
             || oldest.timestamp.wall + ModelChecker.replicationDelay + world.scenario.clockSpread > wall
         let isSurelyPresent = MissChecker().isSurelyPresent(holdings, mayLag: mayLag) { index in
             guard let id = world.members[index].life?.id, table.index(of: id) != nil else { return false }
+            // A write during the read does not show that the key was there before it, if its holders were declared dead meanwhile.
+            if let known = operation.context.newestVersion, !operation.context.holders.contains(index),
+                holdings.contains(where: { $0.member == index && $0.version.map { $0 > known } == true })
+            {
+                return false
+            }
             return reader.returnTimes[id].map { $0 < operation.begunAt } ?? true
         }
         return isSurelyPresent ? holdings.filter { $0.version == nil }.map(\.member) : nil

@@ -68,6 +68,9 @@ package struct OperationContext: Sendable {
     /// The members that do not hold the key, if a read that says "missing" would be wrong: others hold the entry, and nobody may
     /// believe that there is none.
     package var membersWithoutKey: [Int]?
+    /// The members that hold a copy, and the newest of those.
+    package var holders: [Int] = []
+    package var newestVersion: Version?
     /// When the first of these copies expires: from then on "missing" is right, whatever is written afterwards.
     package var earliestExpiry = WallTime.maximum
     /// The oldest of these copies.
