@@ -66,6 +66,22 @@ struct RecoveryTests {
         #expect(isReported == [[true], [!hasStall]])
     }
 
+    @Test(
+        "One request that has waited for a second is wrong, whether it is answered in a stall or never",
+        arguments: [false, true])
+    func unanswered(hasStall: Bool) {
+        let timeline = hasStall ? [TimedFault(at: .seconds(9), .pause([0], .milliseconds(500)))] : []
+
+        let isReported = [700, hasStall ? 899 : 999].map { number in
+            verdicts(until: 10, timeline: timeline) { record in
+                guard record?.number == number else { return }
+                record?.answeredAt = hasStall ? .zero + .milliseconds(9_400) : nil
+            }?.map { $0 != nil }
+        }
+
+        #expect(isReported == [[true], [false]])
+    }
+
     @Test("A scenario with a crash is not judged")
     func crash() {
         var scenario = scenario

@@ -18,6 +18,8 @@ package struct RecoveryChecker {
         let range: Range<Duration>
         /// Whether a stall begins at its end, which then holds up the requests that are in flight.
         let endsInStall: Bool
+        /// When that stall begins, or else when the clients stop; a request that is in flight then is judged by its age.
+        let judgedUntil: Instant
     }
 
     /// How long a cluster may take to recover, and how long a time has to be to be judged.
@@ -25,6 +27,9 @@ package struct RecoveryChecker {
     private static let leastGoodputPercentage = 80
     /// p99 may be twice as high as before, and so much more.
     private static let latencyMargin = Duration.milliseconds(20)
+
+    /// A request that has waited longer has failed, even if it is never told so.
+    private static let longestWait = Duration.seconds(1)
 
     /// The first is the standard.
     private var quietTimes: [QuietTime] = []
@@ -48,8 +53,11 @@ package struct RecoveryChecker {
         for disturbance in disturbances.sorted(by: { $0.start < $1.start }) + [(end, end)] {
             if start + Self.recoveryTime <= min(disturbance.start, end) {
                 let endsInStall = scenario.timeline.contains { $0.at == disturbance.start }
+                let range = start..<min(disturbance.start, end)
                 quietTimes.append(
-                    QuietTime(range: start..<min(disturbance.start, end), endsInStall: endsInStall))
+                    QuietTime(
+                        range: range, endsInStall: endsInStall,
+                        judgedUntil: .zero + (endsInStall ? range.upperBound : end)))
             } else if quietTimes.isEmpty {
                 return nil
             }
@@ -82,9 +90,11 @@ package struct RecoveryChecker {
         let time = quiet.range
         var (latencies, failureCount) = ([Duration](), 0)
         for operation in operations where time.contains(operation.begunAt.elapsed(since: .zero)) {
-            guard let answeredAt = operation.answeredAt,
-                !quiet.endsInStall || answeredAt < .zero + time.upperBound
-            else { continue }
+            guard let answeredAt = operation.answeredAt, !quiet.endsInStall || answeredAt < quiet.judgedUntil
+            else {
+                if quiet.judgedUntil.elapsed(since: operation.begunAt) > longestWait { failureCount += 1 }
+                continue
+            }
             if case .failed = operation.answer {
                 failureCount += 1
             } else {
