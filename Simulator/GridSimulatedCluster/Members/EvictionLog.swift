@@ -15,6 +15,8 @@ package final class EvictionLog: Sendable {
         package var clock = HybridTimestamp.zero
         /// The same, without the entries that had expired.
         package var clockOfLiveEntry: HybridTimestamp?
+        /// The same for tombstones, which the other fields leave out.
+        package var clockOfTombstone = HybridTimestamp.zero
     }
 
     private let entries = Locked<[UInt16: Entry]>([:])
@@ -31,6 +33,11 @@ package final class EvictionLog: Sendable {
                 if event == .evicted { entry.clockOfLiveEntry = clock }
                 entries[slot] = entry
             }
+        }
+        EvictedEntries.observeTombstones(of: replica.store) { [weak self, weak replica] key in
+            guard let self, let clock = replica?.clock.latest else { return }
+            let slot = KeySlot(of: key).index
+            entries.withLock { $0[slot, default: Entry()].clockOfTombstone = clock }
         }
     }
 

@@ -22,12 +22,9 @@ extension Inspector {
     func mayHaveEvicted(_ version: HybridTimestamp, of key: Int, _ life: MemberLife) -> Bool {
         guard let evicted = life.latestEvictionStamp else { return false }
         let slot = keys[key].slot
-        // A store tells nobody of an evicted tombstone, and keeps stamps of slots only with digests.
-        let statistics = life.storeStatistics
         guard
-            life.evictions[slot].clock >= version
+            max(life.evictions[slot].clock, life.evictions[slot].clockOfTombstone) >= version
                 || life.replica.store.evictedStamp(in: slot) >= version.packed
-                || statistics.evictedTombstoneCount > 0 && statistics.digestByteCount == 0
         else { return false }
         // A tombstone that stands for an evicted version is the result of an eviction, so it is no evidence against one.
         guard let sighting = sightings[key, life.member], sighting.life == life.number,

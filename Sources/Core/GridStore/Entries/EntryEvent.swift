@@ -50,8 +50,11 @@ extension EntryTable {
     }
 
     func tell(_ event: EntryEvent, of entry: Entry) {
-        guard !entry.isValueless else { return }
         // Safe because the key stays in place while the shard is locked.
+        guard !entry.isValueless else {
+            if event != .added { tombstoneObserver?(unsafe entry.keyBytes.span) }
+            return
+        }
         observer?(event, unsafe entry.keyBytes.span, entry.version)
         guard let endObserver else { return }
         let isInvalidated = entry.isInvalidated(by: shared.tags)

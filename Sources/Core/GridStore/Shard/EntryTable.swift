@@ -47,6 +47,7 @@ struct EntryTable: ~Copyable {
     var digests: DigestLedger
     var observer: EntryEvent.Observer?
     var endObserver: LabelledEntries.EndObserver?
+    var tombstoneObserver: EvictedEntries.TombstoneObserver?
     var copyRecall: ShardedStore.CopyRecall?
     var fieldExpiries = PageFieldExpiries()
     var fieldClock = FieldClock()
