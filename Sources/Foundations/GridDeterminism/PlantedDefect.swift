@@ -1,4 +1,4 @@
-/// A deliberate bug that serves to prove that the simulator detects it.
+/// A deliberate bug that serves to prove that the simulator or a test detects it.
 ///
 /// No defect exists in a normal build: ``isPlanted`` is the constant `false` there, and the optimiser removes what
 /// depends on it. A build with `-Xswiftc -DGRID_PLANTED_DEFECTS` enables the one in the task-local value `active`.
@@ -82,6 +82,10 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case refilledChange = "refilled-change"
     /// A cluster starts serving without marking its clean snapshot as outdated.
     case foreverClean = "forever-clean"
+    /// A joiner hands off the slots that it has just gained. That only wastes work, so a unit test finds it.
+    case eagerJoiner = "eager-joiner"
+    /// A joiner does not pass on the entries that it was given before its first placement; a unit test finds it.
+    case keptEarlyEntries = "kept-early-entries"
 
     #if GRID_PLANTED_DEFECTS
         /// The defect of this task and its children.

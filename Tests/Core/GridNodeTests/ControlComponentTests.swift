@@ -66,10 +66,8 @@ struct HandoffTests {
         return handoff
     }
 
-    @Test(
-        "A founder and a joiner hand off nothing, unless they were given entries before", arguments: [1, 3],
-        [false, true])
-    func firstPlacement(count: Int, hasEntry: Bool) {
+    /// How many slots a node hands to each other member after its first placement.
+    private func firstHandoffs(among count: Int, hasEntry: Bool) -> [Int] {
         var handoff = Handoff(replica: replica, configuration: NodeConfiguration(identity: identity(0)))
         var effects = NodeEffects()
         let (key, first) = (bytes("key"), makeOwnership(local: 0, count: count, replicaCount: 3))
@@ -77,12 +75,26 @@ struct HandoffTests {
             let metadata = EntryMetadata(version: replica.nextVersion(at: start.wall))
             _ = replica.merge(key: key.span, metadata: metadata, stored: key.span, at: start.wall)
         }
-
         handoff.publish(first, hasLeft: false, at: start, into: &effects)
-
-        let slotCounts = first.outboxes.compactMap { $0?.statistics.waitingSlotCount }
-        #expect(slotCounts == Array(repeating: hasEntry ? 1 : 0, count: count - 1))
+        return first.outboxes.compactMap { $0?.statistics.waitingSlotCount }
     }
+
+    @Test(
+        "A joiner hands off nothing, unless it was given entries before", arguments: [2, 3], [false, true])
+    func firstPlacement(count: Int, hasEntry: Bool) {
+        #expect(
+            firstHandoffs(among: count, hasEntry: hasEntry)
+                == Array(repeating: hasEntry ? 1 : 0, count: count - 1))
+    }
+
+    #if GRID_PLANTED_DEFECTS
+        @Test("That test finds a joiner that hands off too much or too little", arguments: [false, true])
+        func plantedFirstPlacement(hasEntry: Bool) {
+            PlantedDefect.$active.withValue(hasEntry ? .keptEarlyEntries : .eagerJoiner) {
+                withKnownIssue { firstPlacement(count: 3, hasEntry: hasEntry) }
+            }
+        }
+    #endif
 
     @Test("A returned member's outdated value is vetoed from the moment when data planes can ask that member")
     func vetoPrecedesPublication() {

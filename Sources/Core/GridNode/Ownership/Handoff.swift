@@ -92,7 +92,10 @@ struct Handoff: Sendable {
             // The next change may take the owners away on which a restart relies.
             strays = exchange(&omitted, with: restart == .ofThisNode ? change.lostSlotsWithOwner : SlotSet())
         }
-        if old.localIndex == nil { ownedRecently = slotsFilled(before: new, at: now.wall) }
+        if old.localIndex == nil, !PlantedDefect.keptEarlyEntries.isPlanted {
+            ownedRecently =
+                PlantedDefect.eagerJoiner.isPlanted ? new.localSlots : slotsFilled(before: new, at: now.wall)
+        }
         // What a leaver has given to this node ahead of time may have no other way to those who own it now.
         strays.formUnion(replica.slots.drainingSlots.subtracting(new.localSlots).subtracting(ownedRecently))
         let held = old.localSlots.union(ownedRecently).union(strays).subtracting(omitted)
