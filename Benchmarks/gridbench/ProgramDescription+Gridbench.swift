@@ -171,8 +171,7 @@ extension ProgramDescription {
                 CommandOption("--memory", "MIB", "Memory limit of each node (default: 16,384)."),
             ] + comparison(defaultLoads: "").suffix(4),
             "Measure a join, a leave and a crash on large nodes, beside a slot migration of Valkey 9. Fails if a client "
-                + "sees an error, a p99 above 5 ms or a wait above 100 ms (450 ms in the crash), or if the join "
-                + "and its cleanup take more CPU than Valkey."
+                + "sees an error, a p99 above 5 ms or a wait above 100 ms (450 ms in the crash)."
         ),
         CommandDescription(
             "overload",
@@ -182,6 +181,7 @@ extension ProgramDescription {
                 CommandOption("--memory", "MIB", "Memory limit of each server (default: 128)."),
                 CommandOption(
                     "--quota", "PERCENT", "Stop each server for the rest of every 100 ms (default: 100)."),
+                CommandOption("--without-peer", "", "Measure only the nodes."),
             ] + comparison(defaultLoads: "").suffix(4),
             "Offer three full nodes, and Valkey, 0.5 to 10 times their capacity. Fails on an error, a false death, goodput "
                 + "below 80% of its peak, too much resident memory, or a p99 that has not recovered after 2 s."

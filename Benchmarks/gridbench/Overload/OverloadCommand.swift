@@ -30,11 +30,13 @@ struct OverloadCommand {
     private let quotaPercentage: Int
     private let duration: Duration
     private let roundCount: Int
+    private let measuresPeer: Bool
 
     init(_ arguments: ParsedCommand) throws(CommandProblem) {
         options = try ServerOptions(arguments, largestValueByteCount: 1 << 20)
         memoryInMebibytes = try arguments.number("--memory", in: 64...16_384) ?? 128
         roundCount = try arguments.number("--rounds", in: 1...100) ?? 3
+        measuresPeer = !arguments.contains("--without-peer")
         quotaPercentage = try arguments.number("--quota", in: 10...100) ?? 100
         duration = .seconds(try arguments.number("--seconds", in: 1...600) ?? 3)
     }
@@ -45,12 +47,16 @@ struct OverloadCommand {
                 + "for each server, running \(quotaPercentage)% of the time")
         var load = OfferedLoad(requests())
         let problems = try measureNodes(with: &load)
+        if measuresPeer { try measurePeer(with: &load) }
+        guard problems.isEmpty else { throw CommandProblem(message: problems.joined(separator: "; ")) }
+    }
+
+    private func measurePeer(with load: inout OfferedLoad) throws(CommandProblem) {
         let peer = try ServerGroup(peerWithCopies: Self.shape.copyCount, path: options.peerPath)
         for setting in [["maxmemory", "\(memoryInMebibytes)mb"], ["maxmemory-policy", "allkeys-lru"]] {
             _ = try ServerReply(to: ["CONFIG", "SET"] + setting, at: peer.entryPort)
         }
         _ = try measure(try peer.program(), peer, through: [peer.entryPort], with: &load)
-        guard problems.isEmpty else { throw CommandProblem(message: problems.joined(separator: "; ")) }
     }
 
     /// Returns what is wrong.
