@@ -1,0 +1,1 @@
+"""Real applications against a cluster, and against Redis or memcached."""

@@ -1,0 +1,86 @@
+"""What the applications connect to: the nodes of a cluster, or one Redis and one memcached."""
+
+from collections.abc import Iterator, Sequence
+from contextlib import closing, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from Tests.System.clients import references
+from Tests.System.clients.references import HOST
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.memcached import MemcachedClient
+from Tests.System.rig.resp import CheckError, RESPClient
+
+# For each key there is a primary, two other owners, and a node without a copy.
+NODE_COUNT = 4
+COPY_COUNT = 3
+# A bucket of the command durations, below the 300 ms after which a node stops waiting for a silent primary.
+STALL_SECONDS = 0.25
+
+
+@dataclass(frozen=True)
+class Backend:
+    name: str
+    redis_ports: Sequence[int]
+    memcached_ports: Sequence[int]
+    cluster: Cluster | None = None
+
+    def ports(self, client: str) -> Sequence[int]:
+        """The ports for a PHP driver, whose name starts with that of its protocol."""
+        return self.redis_ports if client.startswith("redis") else self.memcached_ports
+
+    def flush(self) -> None:
+        with closing(MemcachedClient((HOST, self.memcached_ports[0]))) as memcached:
+            if (reply := memcached.call("flush_all")) != "OK":
+                raise CheckError(f"flush_all was answered with {reply!r}")
+        with closing(self._redis()) as redis:
+            redis.expect("OK", "FLUSHALL")
+
+    def await_replication(self) -> None:
+        """Stands for the pause between two actions of a person, however slow the machine is.
+
+        A published message arrives once every write acknowledged before it is visible at every node.
+        """
+        with closing(self._redis()) as subscriber, closing(self._redis()) as publisher:
+            subscriber.expect([b"subscribe", b"barrier", 1], "SUBSCRIBE", "barrier")
+            publisher.number("PUBLISH", "barrier", "")
+            if (message := subscriber.read()) != [b"message", b"barrier", b""]:
+                raise CheckError(f"a subscriber received {message!r}")
+
+    def stall_count(self) -> float:
+        """The failed probes of all nodes, and the commands that took longer than STALL_SECONDS."""
+        count = 0.0
+        for node in self.cluster.nodes if self.cluster else []:
+            for name, value in node.metrics().items():
+                if name.startswith(("failed_probes_total", "command_duration_seconds_count")):
+                    count += value
+                elif name.startswith("command_duration_seconds_bucket") and f'le="{STALL_SECONDS}"' in name:
+                    count -= value
+        return count
+
+    def await_health(self) -> None:
+        if self.cluster:
+            self.cluster.settle()
+
+    def _redis(self) -> RESPClient:
+        return RESPClient((HOST, self.redis_ports[0]))
+
+
+@contextmanager
+def reference() -> Iterator[Backend]:
+    with references.redis_server() as redis, references.memcached() as memcached:
+        yield Backend("the reference", [redis] * NODE_COUNT, [memcached] * NODE_COUNT)
+
+
+@contextmanager
+def cluster(binaries: Path, flags: Sequence[str] = ()) -> Iterator[Backend]:
+    with Cluster(COPY_COUNT, flags) as running:
+        running.start(binaries, NODE_COUNT)
+        yield Backend(
+            " ".join(["gridcached", *flags]),
+            [node.port("resp") for node in running.nodes],
+            [node.port("memcached") for node in running.nodes],
+            running,
+        )
+        for node in running.nodes:
+            node.require_alive()
