@@ -22,6 +22,11 @@ $wgMainCacheType = $wgSessionCacheType = $wgParserCacheType = $wgMessageCacheTyp
 foreach (['objectcache', 'redis', 'memcached', 'exception'] as $group) {
     $wgDebugLogGroups[$group] = ['destination' => getenv('WIKI_FOLDER') . '/errors.log', 'level' => 'error'];
 }
+// The connection pool of the Redis driver has no logger by default. Its options identify it.
+$wgExtensionFunctions[] = function () use ($patienceInSeconds) {
+    $pool = RedisConnectionPool::singleton(['serializer' => 'none', 'connectTimeout' => $patienceInSeconds]);
+    $pool->setLogger(MediaWiki\Logger\LoggerFactory::getInstance('redis'));
+};
 
 $wgRateLimits['edit']['ip'] = [3, 86400];
 // A job could invalidate a rendered page at any time.
