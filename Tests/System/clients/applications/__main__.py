@@ -18,7 +18,6 @@ from Tests.System.rig import program
 from Tests.System.rig.resp import CheckError
 
 ROWS = [*pymemcache.ROWS, *php_sessions.ROWS, *haproxy.ROWS, *rspamd.ROWS, *mediawiki.ROWS]
-MAXIMUM_ATTEMPTS = 3
 
 
 def require_isolation() -> None:
@@ -27,7 +26,7 @@ def require_isolation() -> None:
         raise CheckError("the network has more than loopback; use .ci/full/71-applications")
 
 
-def attempt(row: Row, servers: Backend) -> list[str]:
+def judge(row: Row, servers: Backend) -> list[str]:
     with tempfile.TemporaryDirectory(prefix="gridcache-") as folder:
         try:
             servers.flush()
@@ -35,21 +34,6 @@ def attempt(row: Row, servers: Backend) -> list[str]:
         # Each client library has exceptions of its own, and the other rows are still to run.
         except Exception as failure:
             return [f"{type(failure).__name__}: {failure}"]
-
-
-def judge(row: Row, servers: Backend) -> list[str]:
-    """Repeats a row that failed while a node stalled, as on an overloaded machine.
-
-    The expectations are promises of a healthy cluster. The last attempt counts in any case.
-    """
-    for _ in range(MAXIMUM_ATTEMPTS - 1):
-        stall_count = servers.stall_count()
-        differences = attempt(row, servers)
-        if not differences or servers.stall_count() == stall_count:
-            return differences
-        print(f"repeat {row.name}, because a node stalled: {differences[0]}", flush=True)
-        servers.await_health()
-    return attempt(row, servers)
 
 
 def run_rows(rows: Sequence[Row], starting: AbstractContextManager[Backend]) -> list[str]:

@@ -14,8 +14,6 @@ from Tests.System.rig.resp import CheckError, RESPClient
 # For each key there is a primary, two other owners, and a node without a copy.
 NODE_COUNT = 4
 COPY_COUNT = 3
-# A bucket of the command durations, below the 300 ms after which a node stops waiting for a silent primary.
-STALL_SECONDS = 0.25
 
 
 @dataclass(frozen=True)
@@ -23,7 +21,6 @@ class Backend:
     name: str
     redis_ports: Sequence[int]
     memcached_ports: Sequence[int]
-    cluster: Cluster | None = None
 
     def ports(self, client: str) -> Sequence[int]:
         """The ports for a PHP driver, whose name starts with that of its protocol."""
@@ -47,21 +44,6 @@ class Backend:
             if (message := subscriber.read()) != [b"message", b"barrier", b""]:
                 raise CheckError(f"a subscriber received {message!r}")
 
-    def stall_count(self) -> float:
-        """The failed probes of all nodes, and the commands that took longer than STALL_SECONDS."""
-        count = 0.0
-        for node in self.cluster.nodes if self.cluster else []:
-            for name, value in node.metrics().items():
-                if name.startswith(("failed_probes_total", "command_duration_seconds_count")):
-                    count += value
-                elif name.startswith("command_duration_seconds_bucket") and f'le="{STALL_SECONDS}"' in name:
-                    count -= value
-        return count
-
-    def await_health(self) -> None:
-        if self.cluster:
-            self.cluster.settle()
-
     def _redis(self) -> RESPClient:
         return RESPClient((HOST, self.redis_ports[0]))
 
@@ -80,7 +62,6 @@ def cluster(binaries: Path, flags: Sequence[str] = ()) -> Iterator[Backend]:
             " ".join(["gridcached", *flags]),
             [node.port("resp") for node in running.nodes],
             [node.port("memcached") for node in running.nodes],
-            running,
         )
         for node in running.nodes:
             node.require_alive()
