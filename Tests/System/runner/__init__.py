@@ -1,0 +1,1 @@
+"""Tests of the program that runs the steps of .ci."""
