@@ -18,6 +18,13 @@ package struct ClientMemory: Hashable, Sendable {
     /// The most that the copies of a published message for all other members may take; unlike a reply, they are not copied again.
     package var broadcastByteCount: Int? { messageByteCount.map { 2 * $0 } }
 
+    /// The limit on a client's socket buffer in each direction; `nil` where there is room for those that the kernel chooses.
+    ///
+    /// Socket buffers count against the cgroup, and the kernel lets them grow to 6 MiB, which a client that has to wait then fills.
+    package var socketBufferByteCount: Int? {
+        containerByteCount.flatMap { $0 < 8 << 30 ? max($0 / 2_048, 128 << 10) : nil }
+    }
+
     package init(_ configuration: SidecarConfiguration) {
         let valueByteCount = configuration.storage.maximumValueByteCount
         containerByteCount = configuration.containerByteCount

@@ -76,7 +76,9 @@ package final class RESPServer: ClientPort {
         self.credentials = credentials
         counters = ServerCounters(maximumClientCount: configuration.maximumClientCount)
         func claim(_ address: NodeAddress?) throws(SocketError) -> TCPListener? {
-            try address.map { address throws(SocketError) in try TCPListener(binding: address) }
+            try address.map { address throws(SocketError) in
+                try TCPListener(binding: address, bufferByteCount: configuration.socketBufferByteCount)
+            }
         }
         listener = try claim(configuration.bindAddress)
         memcachedListener = try claim(configuration.memcachedAddress)

@@ -22,6 +22,8 @@ package struct RESPServerConfiguration: Hashable, Sendable {
     var usesTLS = false
     /// How many clients may be connected; further ones get an error and are disconnected.
     package var maximumClientCount: Int
+    /// The limit on the kernel's buffers for each client and direction; `nil` lets the kernel size them.
+    package var socketBufferByteCount: Int?
     /// The settings that all connections share.
     package var session: SessionConfiguration
     /// The keyspace notifications to publish, until `CONFIG SET` changes them.

@@ -22,6 +22,7 @@ extension SidecarConfiguration {
     var httpLimits: HTTPLimits {
         var limits = HTTPLimits()
         limits.maximumBodyByteCount = storage.maximumValueByteCount
+        limits.socketBufferByteCount = ClientMemory(self).socketBufferByteCount
         return limits
     }
 
@@ -47,6 +48,7 @@ extension SidecarConfiguration {
             uniquingKeysWith: { $1 })
         var server = RESPServerConfiguration(
             bindAddress: resp.bindAddress, maximumClientCount: resp.maximumClientCount, session: session)
+        server.socketBufferByteCount = ClientMemory(self).socketBufferByteCount
         server.announcedAddress = resp.announcedAddress
         server.unixSocketPath = resp.unixSocket.isEmpty ? nil : resp.unixSocket
         server.unixSocketMode = resp.unixSocketMode

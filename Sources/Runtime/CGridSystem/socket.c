@@ -81,6 +81,14 @@ int cgrid_socket_listen(const struct sockaddr *address, socklen_t address_byte_c
     return give_up(descriptor);
 }
 
+void cgrid_socket_limit_buffers(int descriptor, int byte_count) {
+    // Linux doubles the value, to allow for its own overhead.
+    int half = byte_count / 2;
+    (void)setsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &half, sizeof half);
+    // Unlike SO_SNDBUF this leaves out the bytes in flight, so it does not slow down a long link.
+    (void)setsockopt(descriptor, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &byte_count, sizeof byte_count);
+}
+
 int cgrid_socket_pair(int *first, int *second) {
     int ends[2];
 #ifdef SOCK_CLOEXEC

@@ -26,6 +26,13 @@ struct ClientMemoryTests {
         #expect(memory.backlogByteCount(memoryLimitInBytes: 1_000 << 20, usedByteCount: 128 << 20) == 6 << 20)
     }
 
+    @Test(
+        "Socket buffers are limited only in a small container",
+        arguments: [(nil, nil), (64, 128), (256, 128), (1_024, 512), (8_192, nil)] as [(Int?, Int?)])
+    func socketBuffers(container: Int?, kibibytes: Int?) throws {
+        #expect(try memory(container: container).socketBufferByteCount == kibibytes.map { $0 << 10 })
+    }
+
     @Test("A backlog that the operator has chosen fits even at a full node")
     func chosen() throws {
         let memory = try memory("--resp-max-backlog-mb=256")

@@ -82,6 +82,7 @@ CASES = {
         client_memory.large_values_beside_slow_member,
         client_memory.largest_values,
         client_memory.crowd_of_large_values,
+        client_memory.socket_buffers,
         client_memory.long_pipeline,
         clients.publish_count,
         clients.clear_by_keys,

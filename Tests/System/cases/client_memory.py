@@ -4,15 +4,16 @@ import signal
 import socket
 import time
 from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import closing, suppress
 from functools import partial
 from http import HTTPStatus
+from pathlib import Path
 
 from Tests.System.cases.doors import PUT, SET, TEXT, Link
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.container import container
-from Tests.System.rig.node import Node
+from Tests.System.rig.node import Node, wait_for
 from Tests.System.rig.resp import Command, ErrorReply, Reply, RESPClient, encode
 
 MEBIBYTE = 1 << 20
@@ -79,7 +80,10 @@ def stuck_subscribers(stage: Stage) -> None:
     publisher, message = stage.client(node), stage.dice.randbytes(20 << 10)
     for _ in range(240):
         publisher.perform([("PUBLISH", "news", message)] * 51)
-    _report_disconnected(stage, node, len(subscribers) - 2, len(subscribers))
+    least = len(subscribers) - 2
+    # Messages are delivered after PUBLISH has replied.
+    wait_for("disconnections", lambda: node.metrics()["client_backlog_overflows_total"] >= least)
+    _report_disconnected(stage, node, least, len(subscribers))
     _report_peak(stage, "subscribers", [node], 1.1 * 1_024 + 48)
 
 
@@ -217,6 +221,37 @@ def crowd_of_large_values(stage: Stage) -> None:
     _in_parallel(stage, "writes", len(clients), lambda one: clients[one].call("SET", "page", page), "OK")
     _in_parallel(stage, "reads", len(clients), lambda one: clients[one].call("GET", "page"), page)
     _report_peak(stage, "the crowd", [node], ALLOWANCE + 8 * len(page) / MEBIBYTE)
+
+
+def _socket_bytes(port: int) -> int:
+    """What the kernel holds for the connections of a listener, unread or unsent."""
+    rows = (line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:])
+    queues = (row[4].split(":") for row in rows if int(row[1].split(":")[1], 16) == port)
+    return sum(int(unsent, 16) + int(unread, 16) for unsent, unread in queues)
+
+
+def socket_buffers(stage: Stage) -> None:
+    """60 clients move values of 15 MB in a container of 256 MiB, which is also charged for their sockets."""
+    (node,) = _full_nodes(stage, has_default_limit=True)
+    page, count = stage.dice.randbytes(15_000_000), stage.vary(60)
+    stage.client(node).expect("OK", "SET", "page", page)
+    loads = {
+        "resp": SET.store(b"page", page) * 2 + b"GET page\r\n",
+        "memcached": TEXT.store(b"page", page) * 2 + b"get page\r\n",
+        "http": PUT.store(b"page", page) * 2 + b"GET /v1/keys/page HTTP/1.1\r\n\r\n",
+    }
+    for protocol, request in loads.items():
+        port, peak = node.port(protocol), 0
+        with ThreadPoolExecutor(1) as thread:
+            loading = thread.submit(_hoard, stage, port, count, [request])
+            for _ in range(10_000):
+                if wait([loading], 0.05).done:
+                    break
+                peak = max(peak, _socket_bytes(port))
+            loading.result()
+        stage.report(
+            f"{protocol}: {peak / count / 1024:.0f} KiB for each client", holds=0 < peak < count << 19
+        )
 
 
 def long_pipeline(stage: Stage) -> None:

@@ -8,6 +8,8 @@ package struct HTTPLimits: Hashable, Sendable {
     package var maximumUnusedCountPerAddress = 32
     /// The memory of each connection for the request line and the header.
     package var headerByteCount = 64 << 10
+    /// The limit on the kernel's buffers for each connection and direction; `nil` lets the kernel size them.
+    package var socketBufferByteCount: Int?
     /// The longest body of a request.
     package var maximumBodyByteCount = 16 << 20
     /// The limit on the total size of the request bodies that are held at the same time.

@@ -31,7 +31,7 @@ private import Synchronization
     ///
     /// - Throws: ``SocketError`` that names the address.
     package init(at address: NodeAddress, _ limits: HTTPLimits = HTTPLimits()) throws(SocketError) {
-        listener = try TCPListener(binding: address)
+        listener = try TCPListener(binding: address, bufferByteCount: limits.socketBufferByteCount)
         boundAddress = listener.boundAddress
         self.limits = limits
         deadlines = ConnectionDeadlines(limits)

@@ -70,6 +70,11 @@ int cgrid_stream_socket_type(void);
 // A shim because SOCK_CLOEXEC exists on Linux only, and because of cgrid_stream_socket_type.
 int cgrid_socket_listen(const struct sockaddr *address, socklen_t address_byte_count, int backlog);
 
+// Limits the unread and the unsent bytes that the kernel keeps for a TCP socket, or for each one that a listener accepts.
+//
+// A shim because the options are macros of headers that Swift does not import here.
+void cgrid_socket_limit_buffers(int descriptor, int byte_count);
+
 // Makes a Unix socket with the permissions `mode` that listens at `path`; returns the descriptor, or an errno value
 // made negative.
 //

@@ -54,10 +54,14 @@ package import GridIdentity
     ///
     /// A host name is looked up, and the calling thread waits for that. Of its addresses the first that belongs to
     /// this machine is taken. Port 0 lets the system pick a free one. No second listener can share the port.
+    /// `bufferByteCount` limits what the kernel holds for each connection in each direction.
     ///
     /// - Throws: ``SocketError`` that names the address as it was given.
-    package init(binding address: NodeAddress, backlog: Int32 = 511) throws(SocketError) {
+    package init(binding address: NodeAddress, backlog: Int32 = 511, bufferByteCount: Int? = nil)
+        throws(SocketError)
+    {
         let listening = try Self.listen(at: address, backlog: backlog)
+        if let bufferByteCount { cgrid_socket_limit_buffers(listening, Int32(clamping: bufferByteCount)) }
         boundAddress = SocketAddress(localEndOf: listening)?.nodeAddress ?? address
         descriptor = OwnedDescriptor(owning: listening)
         self.backlog = backlog
