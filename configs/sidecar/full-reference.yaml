@@ -40,7 +40,8 @@ weight: 1
 # Allowed: true or false.
 insecure: false
 
-# Number of I/O threads; 0 means one per CPU core, limited by the cgroup's CPU and memory, and to 64.
+# Number of I/O threads; 0 means one per CPU core, limited by the cgroup's CPU and memory, and to
+# 64.
 # Allowed: an integer from 0 to 64.
 io_threads: 0
 
