@@ -64,13 +64,11 @@ struct BackpressureTests {
         "A script or transaction that writes too much changes nothing",
         arguments: [
             "SETRANGE TARGET 300000 x", "SETBIT TARGET 2400000 1", "COPY {t}string TARGET",
-            "SUNIONSTORE TARGET {t}set",
             "script",
         ])
     func writeLimit(form: String) {
         let harness = SessionHarness(configuration: SessionConfiguration(maximumReplyByteCount: 1_000_000))
         harness.command("SETRANGE {t}string 300000 x")
-        harness.command("SADD {t}set " + String(repeating: "m", count: 300_000))
         let command = form == "script" ? "EVAL redis.call('setrange',KEYS[1],300000,'x') 1 TARGET" : form
         func execute(keyCount: Int) -> String {
             harness.command("MULTI")
@@ -83,6 +81,19 @@ struct BackpressureTests {
         #expect(harness.command("EXISTS {t}0") == ":0\r\n")
         #expect(execute(keyCount: 3).hasPrefix("*3"))
         #expect(harness.command("EXISTS {t}0 {t}1 {t}2") == ":3\r\n")
+    }
+
+    @Test("The elements that a transaction stores count against the limit of its writes", arguments: [3, 4])
+    func storedElements(count: Int) throws {
+        let harness = SessionHarness(configuration: SessionConfiguration(maximumReplyByteCount: 10_000))
+        harness.node = try LoneNode()
+        harness.command("SADD {t}set " + String(repeating: "m", count: 3_000))
+        harness.command("MULTI")
+        for number in 0..<count { harness.command("SUNIONSTORE {t}\(number) {t}set") }
+
+        #expect(
+            harness.command("EXEC").hasPrefix(
+                count == 3 ? "*3\r\n:1" : "-ERR the script or transaction writes"))
     }
 
     @Test("A value that a script overwrites counts once against the limit of its writes")

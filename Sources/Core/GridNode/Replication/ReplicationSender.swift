@@ -323,8 +323,8 @@ struct ReplicationSender: ~Copyable {
         let (count, least) = (flushes[index].inFlightCount, configuration.maximumBatchesInFlight)
         guard count > 0, count < window.batchCount else { return count == 0 }
         // A batch may be one large value, and a small node has no room for several of those for each peer.
-        let limit = max(
-            least * configuration.batchByteLimit, count < least ? replica.store.memoryLimitInBytes / 16 : 0)
+        let usual = least * configuration.batchByteLimit
+        let limit = count < least ? max(4 * usual, replica.store.memoryLimitInBytes / 16) : usual
         return rpc.links.waitingByteCount(to: flushes[index].outbox.address) < limit
     }
 
