@@ -48,10 +48,10 @@ def redis_server(program: str = "redis-server") -> Iterator[int]:
 
 
 @contextmanager
-def memcached(credentials: tuple[str, str] | None = None) -> Iterator[int]:
+def memcached(credentials: tuple[str, str] | None = None, flags: Sequence[str] = ()) -> Iterator[int]:
     """With a user and a password it requires SASL PLAIN."""
     with tempfile.TemporaryDirectory(prefix="gridcache-") as folder:
-        command = ["memcached", "-l", HOST, "-U", "0", "-u", getpass.getuser()]
+        command = ["memcached", "-l", HOST, "-U", "0", "-u", getpass.getuser(), *flags]
         if credentials:
             database = Path(folder) / "passwords"
             (Path(folder) / "memcached.conf").write_text(f"mech_list: plain\nsasldb_path: {database}\n")

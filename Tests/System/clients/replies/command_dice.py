@@ -34,6 +34,10 @@ class Kept(str):
     """An argument that is never damaged: GridCache has no empty key, and no command may block for long."""
 
 
+def parse(form: str) -> Choices:
+    return _parse(iter(re.findall(r"\w+|\S", form)))
+
+
 def _parse(tokens: Iterator[str]) -> Choices:
     choices: Choices = [[]]
     for token in tokens:
@@ -54,7 +58,7 @@ class CommandDice:
         forms = [
             form for name in [*types, "key", *[dice.choice(types)] * 3] for form in FORM_SETS[form_set][name]
         ]
-        self._forms = [_parse(iter(re.findall(r"\w+|\S", form))) for form in forms]
+        self._forms = [parse(form) for form in forms]
         self._latest_key = ""
         self._durations: set[int] = set()
         self._words: dict[str, Callable[[], Argument]] = {

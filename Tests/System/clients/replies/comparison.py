@@ -50,6 +50,46 @@ def _shape(value: Value) -> Value:
     return Value(value.marker, text, tuple(map(_shape, value.elements)))
 
 
+def normalized(value: Value, name: str, keeps_error_texts: bool) -> Value:
+    if value.is_error and not keeps_error_texts:
+        return replace(value, text=value.text.split()[0])
+    # Whether Redis keeps the sign of a zero score depends on the encoding of the sorted set.
+    if value.text == b"-0" and (name[0] == "Z" or name == "EXEC"):
+        return replace(value, text=b"0")
+    return replace(
+        value, elements=tuple(normalized(each, name, keeps_error_texts) for each in value.elements)
+    )
+
+
+def require_same(command: Command, expected: Value, actual: Value) -> None:
+    """Raises `DifferenceError` unless two normalized replies mean the same."""
+    name = str(command[0])
+
+    def ordered(value: Value) -> Value:
+        size = 2 if name == "HGETALL" else 1
+        groups = [value.elements[start : start + size] for start in range(0, len(value.elements), size)]
+        return replace(value, elements=tuple(each for group in sorted(groups) for each in group))
+
+    if name in UNORDERED or name == "HGETALL":
+        expected, actual = ordered(expected), ordered(actual)
+    if name[0] == "H" and name[1:] in TOLERANCES and len(expected.elements) == len(actual.elements) > 0:
+        for times in zip(expected.elements, actual.elements, strict=True):
+            require_same([name[1:], *command[1:]], *times)
+        return
+    if name in TOLERANCES and expected.marker == actual.marker == ":":
+        left, right = int(expected.text), int(actual.text)
+        if min(left, right) > 0 and abs(left - right) <= TOLERANCES[name]:
+            return
+    if expected == actual:
+        return
+    if name.endswith("INCRBYFLOAT") and expected.marker == actual.marker == "$":
+        rounded, exact = Decimal(expected.text.decode()), Decimal(actual.text.decode())
+        # Redis's long double has 64 significant bits.
+        if 0 < abs(rounded - exact) <= abs(exact) / 2**63:
+            raise RoundingError
+    raise DifferenceError(command, expected, actual)
+
+
 class Comparison:
     def __init__(self, reference: TypedClient, subject: TypedClient, compares_error_texts: bool) -> None:
         self.history: list[Command] = []
@@ -67,9 +107,9 @@ class Comparison:
         expected, actual = self._call(self._reference, command), self._call(self._subject, command)
         if name == "EXEC" and self._queue and len(expected.elements) == len(actual.elements) > 0:
             for queued, left, right in zip(self._queue, expected.elements, actual.elements, strict=True):
-                self._require_same(queued, left, right)
+                require_same(queued, left, right)
         else:
-            self._require_same(command, expected, actual)
+            require_same(command, expected, actual)
         if name in ("MULTI", "EXEC", "DISCARD"):
             self._queue = [] if name == "MULTI" else None
         elif self._queue is not None:
@@ -78,7 +118,7 @@ class Comparison:
 
     def _call(self, client: TypedClient, command: Command) -> Value:
         """A scan is run to its end, and its reply is the set of its results."""
-        reply = self._normalized(client.call(command), str(command[0]))
+        reply = normalized(client.call(command), str(command[0]), self._compares_error_texts)
         if command[0] not in SCANS:
             return reply
         place, size = SCANS[str(command[0])]
@@ -91,44 +131,9 @@ class Comparison:
                 results.add(Value(page.marker, elements=page.elements[start : start + size]))
             if cursor.text == b"0":
                 return Value(reply.marker, elements=(cursor, *sorted(results)))
-            reply = self._normalized(client.call([*command[:place], cursor.text, *command[place + 1 :]]), "Z")
+            reply = client.call([*command[:place], cursor.text, *command[place + 1 :]])
+            reply = normalized(reply, "Z", self._compares_error_texts)
         raise CheckError(f"{command[0]!r} does not end")
-
-    def _normalized(self, value: Value, name: str) -> Value:
-        if value.is_error and not self._compares_error_texts:
-            return replace(value, text=value.text.split()[0])
-        # Whether Redis keeps the sign of a zero score depends on the encoding of the sorted set.
-        if value.text == b"-0" and (name[0] == "Z" or name == "EXEC"):
-            return replace(value, text=b"0")
-        return replace(value, elements=tuple(self._normalized(each, name) for each in value.elements))
-
-    @staticmethod
-    def _require_same(command: Command, expected: Value, actual: Value) -> None:
-        name = str(command[0])
-
-        def ordered(value: Value) -> Value:
-            size = 2 if name == "HGETALL" else 1
-            groups = [value.elements[start : start + size] for start in range(0, len(value.elements), size)]
-            return replace(value, elements=tuple(each for group in sorted(groups) for each in group))
-
-        if name in UNORDERED or name == "HGETALL":
-            expected, actual = ordered(expected), ordered(actual)
-        if name[0] == "H" and name[1:] in TOLERANCES and len(expected.elements) == len(actual.elements) > 0:
-            for times in zip(expected.elements, actual.elements, strict=True):
-                Comparison._require_same([name[1:], *command[1:]], *times)
-            return
-        if name in TOLERANCES and expected.marker == actual.marker == ":":
-            left, right = int(expected.text), int(actual.text)
-            if min(left, right) > 0 and abs(left - right) <= TOLERANCES[name]:
-                return
-        if expected == actual:
-            return
-        if name.endswith("INCRBYFLOAT") and expected.marker == actual.marker == "$":
-            rounded, exact = Decimal(expected.text.decode()), Decimal(actual.text.decode())
-            # Redis's long double has 64 significant bits.
-            if 0 < abs(rounded - exact) <= abs(exact) / 2**63:
-                raise RoundingError
-        raise DifferenceError(command, expected, actual)
 
     def _check_random(self, command: Command) -> Value:
         """Requires the reference's shape, and elements of the key: distinct unless the count is negative."""
