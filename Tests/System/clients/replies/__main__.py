@@ -3,6 +3,10 @@
 A sequence begins with empty servers, uses RESP2 if its seed is even and RESP3 otherwise, and ends at its
 first difference or with a comparison of all keys. `--seed N --sequences 1` repeats one, given the same
 other options.
+
+With `--plans`, a seed gives a plan instead: several clients use a cluster through its nodes and protocols,
+end their connections in every way, and meet slow and paused nodes and wrong clocks. The references are
+Valkey 9 and memcached. A plan that fails is shrunk, and printed with the command that repeats it.
 """
 
 import argparse
@@ -12,9 +16,11 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 
 from Tests.System.clients import references
+from Tests.System.clients.replies import plan_search
 from Tests.System.clients.replies.command_dice import CommandDice
 from Tests.System.clients.replies.command_forms import DUMPS, FORM_SETS
 from Tests.System.clients.replies.comparison import NOT_QUEUED, Comparison, DifferenceError, RoundingError
+from Tests.System.clients.replies.plan import spell
 from Tests.System.clients.replies.typed_replies import TypedClient
 from Tests.System.rig import program
 from Tests.System.rig.cluster import Cluster
@@ -38,11 +44,6 @@ def sequence(dice: CommandDice, options: argparse.Namespace) -> Iterator[Command
         yield ["MULTI"]
         yield from draw(dice.random.randrange(6), without | NOT_QUEUED)
         yield ["EXEC" if dice.random.random() < 0.9 else "DISCARD"]
-
-
-def spell(command: Command) -> str:
-    words = [str(word) if isinstance(word, int | str) and word != "" else repr(word) for word in command]
-    return " ".join(word[:24] for word in words[:14]) + (" …" if len(words) > 14 else "")
 
 
 def account(difference: DifferenceError, history: list[Command], keys: list[str]) -> str:
@@ -90,6 +91,8 @@ def compare(title: str, ports: tuple[int, int], options: argparse.Namespace) -> 
 
 
 def check(options: argparse.Namespace) -> list[str]:
+    if options.plans:
+        return plan_search.check(options)
     with references.redis_server(options.redis_server) as reference:
         if options.reference:
             with references.redis_server(options.redis_server) as second:
@@ -111,10 +114,13 @@ if __name__ == "__main__":
     parser.add_argument("--redis-server", required=True, metavar="PROGRAM", help="the reference: Redis 7.4")
     parser.add_argument("--forms", choices=list(FORM_SETS), default="redis-7", help="for another reference")
     parser.add_argument("--nodes", type=program.positive, nargs="+", default=[1, 4], help="default: 1 4")
-    parser.add_argument("--seed", type=int, default=1, help="of the first sequence (default: %(default)s)")
+    parser.add_argument(
+        "--seed", type=int, default=1, help="of the first sequence or plan (default: %(default)s)"
+    )
     parser.add_argument("--sequences", type=program.positive, default=200, help="default: %(default)s")
     parser.add_argument("--length", type=program.positive, default=300, help="default: %(default)s")
     parser.add_argument("--types", nargs="+", choices=list(DUMPS), default=list(DUMPS), help="default: all")
     parser.add_argument("--without", nargs="+", default=[], metavar="COMMAND", help="leave these out")
     parser.add_argument("--error-kinds", action="store_true", help="compare only the first word of errors")
+    plan_search.add_options(parser)
     program.run(lambda: check(parser.parse_args()))

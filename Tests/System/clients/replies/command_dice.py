@@ -59,6 +59,7 @@ class CommandDice:
             form for name in [*types, "key", *[dice.choice(types)] * 3] for form in FORM_SETS[form_set][name]
         ]
         self._forms = [parse(form) for form in forms]
+        self._key_count = KEYS_PER_TYPE
         self._latest_key = ""
         self._durations: set[int] = set()
         self._words: dict[str, Callable[[], Argument]] = {
@@ -130,7 +131,7 @@ class CommandDice:
     def _key(self, name: str) -> Kept:
         if self.random.random() < WRONG_TYPE_SHARE:
             name = self.random.choice(self._types)
-        self._latest_key = Kept(f"{name}{self.random.randrange(KEYS_PER_TYPE)}")
+        self._latest_key = Kept(f"{name}{self.random.randrange(self._key_count)}")
         return self._latest_key
 
     def _seconds(self) -> int:

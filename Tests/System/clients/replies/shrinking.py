@@ -1,0 +1,38 @@
+"""Removes parts from a failing plan for as long as it keeps failing.
+
+Source: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input" (2002).
+"""
+
+import time
+from collections.abc import Callable, Sequence
+
+from Tests.System.clients.replies.plan import Plan
+
+MAXIMUM_ATTEMPTS = 200
+
+
+def shrink(plan: Plan, fails: Callable[[list[str]], bool], seconds: float) -> list[str]:
+    """Returns parts that still fail: first it removes whole steps, then single parts."""
+    deadline, attempts = time.monotonic() + seconds, 0
+
+    def flat(groups: Sequence[list[str]]) -> list[str]:
+        return [part for group in groups for part in group]
+
+    def minimized(groups: list[list[str]], length: int) -> list[list[str]]:
+        nonlocal attempts
+        start = 0
+        while length > 0 and attempts < MAXIMUM_ATTEMPTS and time.monotonic() < deadline:
+            if start >= len(groups):
+                start, length = 0, length // 2
+                continue
+            rest = groups[:start] + groups[start + length :]
+            attempts += 1
+            if rest and fails(flat(rest)):
+                groups = rest
+            else:
+                start += length
+        return groups
+
+    steps = minimized([step.parts for step in plan], max(1, len(plan) - 1))
+    parts = [[part] for part in flat(steps)]
+    return flat(minimized(parts, max(1, len(parts) // 4)))
