@@ -17,6 +17,7 @@ class Audience:
         self._testbed = testbed
         self._twins: dict[Client, Twin] = {}
         self._channels: set[str] = set()
+        self._disconnection_count = 0
 
     @property
     def awaited_keys(self) -> set[str]:
@@ -101,16 +102,17 @@ class Audience:
 
         self._testbed.patience.wait("same replies", f"clients to be blocked at the nodes {blocked}", agree)
 
-    def follows_disconnection(self) -> bool:
-        """Whether a node has just disconnected a subscriber that did not read; Valkey then loses it too."""
-        if has_dropped := self._drop_disconnected():
+    def count_disconnections(self) -> int:
+        """How many subscribers that did not read the nodes have disconnected; Valkey loses them too."""
+        if self._drop_disconnected():
             self._await_subscriber_counts()
-        return has_dropped
+        return self._disconnection_count
 
     def _drop_disconnected(self) -> bool:
         dropped = [twin for twin in self._twins.values() if twin.was_disconnected()]
         for twin in dropped:
             self._twins.pop(twin.client).hang_up()
+        self._disconnection_count += len(dropped)
         return bool(dropped)
 
     def _resume(self, twin: Twin) -> None:
@@ -121,7 +123,8 @@ class Audience:
             twin.take_pushes()
         except ConnectionError:
             twin.is_reading = False
-            if not self.follows_disconnection():
+            self.count_disconnections()
+            if twin.client in self._twins:
                 raise
 
 

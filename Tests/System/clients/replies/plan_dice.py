@@ -1,9 +1,7 @@
 """Draws the plan of a seed.
 
-A plan uses a random subset of the topics, the features and the values of each dimension, so that those it has
-meet often. The dimensions of a step are independent, except where no outcome would be defined.
-
-Source: Groce et al., "Swarm Testing" (2012).
+As in swarm testing, a plan uses a random subset of the topics, the features and the values of each dimension,
+so that those it has meet often. The dimensions are independent, except where no outcome would be defined.
 """
 
 import math

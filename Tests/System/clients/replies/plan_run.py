@@ -34,6 +34,8 @@ class PlanRun:
         self._testbed, self._reads, self._slowness = testbed, reads, slowness
         self._audience, self._data = Audience(testbed), DataCheck(testbed)
         self._largest_message_bytes = 0
+        # Those before the reference got the current pipeline.
+        self._disconnections = 0
 
     def take(self, step: Step) -> None:
         if step.is_beyond_offset:
@@ -134,6 +136,7 @@ class PlanRun:
             self._audience.change_state(twin, step.sequel)
 
     def _ask_reference(self, twin: Twin, requests: Sequence[Request], keys: Collection[str]) -> list[Value]:
+        self._disconnections = self._audience.count_disconnections()
         replies = dialects.ask_reference(twin.reference, twin.client.protocol, requests)
         self._data.measure(keys)
         words = (word for command in dialects.commands_of(requests) for word in command)
@@ -147,7 +150,10 @@ class PlanRun:
         try:
             dialects.compare(twin.client.protocol, requests, expected, actual)
         except ViolationError:
-            if not twin.client.protocol.is_resp or not self._audience.follows_disconnection():
+            if (
+                not twin.client.protocol.is_resp
+                or self._audience.count_disconnections() == self._disconnections
+            ):
                 raise
             rest = [without_subscriber_counts(requests, replies) for replies in (expected, actual)]
             dialects.compare(twin.client.protocol, requests, *rest)

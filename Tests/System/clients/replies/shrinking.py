@@ -1,7 +1,4 @@
-"""Removes parts from a failing plan for as long as it keeps failing.
-
-Source: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input" (2002).
-"""
+"""Delta debugging: removes parts from a failing plan, in ever shorter runs, while it keeps failing."""
 
 import time
 from collections.abc import Callable, Sequence

@@ -127,7 +127,10 @@ class Testbed(ExitStack):
     def _stop(self, node: Node) -> None:
         def has_stopped() -> bool:
             threads = Path(f"/proc/{node.process.pid}/task").glob("*/stat")
-            return all(thread.read_text().rsplit(")", 1)[1].split()[0] == "T" for thread in threads)
+            try:
+                return all(thread.read_text().rsplit(")", 1)[1].split()[0] == "T" for thread in threads)
+            except (FileNotFoundError, ProcessLookupError):
+                return False
 
         node.process.send_signal(signal.SIGSTOP)
         self.patience.wait("nodes alive", f"{node.name} to stop", has_stopped)
