@@ -1,5 +1,6 @@
 """Sends each command to the reference and the subject, and requires the same as far as Redis defines it."""
 
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 from decimal import Decimal
@@ -22,6 +23,7 @@ POPULATIONS: dict[str, Sequence[Argument]] = {
 }
 # These take several requests to check, or look at all keys, which no transaction isolates in a cluster.
 NOT_QUEUED = {*SCANS, *POPULATIONS, "KEYS", "DBSIZE"}
+LONG_SCORE = re.compile(rb"-?(?=[\d.]{16})\d+\.\d+(e[+-]\d+)?")
 MAXIMUM_SCAN_PAGES = 100_000
 
 
@@ -56,6 +58,9 @@ def normalized(value: Value, name: str, keeps_error_texts: bool) -> Value:
     # Whether Redis keeps the sign of a zero score depends on the encoding of the sorted set.
     if value.text == b"-0" and (name[0] == "Z" or name == "EXEC"):
         return replace(value, text=b"0")
+    # The digits of a score differ between versions of Redis; the double that they spell must be the same.
+    if (name.startswith(("Z", "BZ")) or name == "EXEC") and LONG_SCORE.fullmatch(value.text):
+        return replace(value, text=repr(float(value.text)).encode())
     return replace(
         value, elements=tuple(normalized(each, name, keeps_error_texts) for each in value.elements)
     )
