@@ -30,7 +30,8 @@ def fill() -> None:
 def large_values() -> None:
     """16 clients write values of 15 MB at once, three times each.
 
-    The node may refuse or disconnect a client, since it does so to one that the scheduler delays.
+    Not every write must succeed: a kernel that is short of socket memory drops segments, and the node
+    disconnects a client that stalls within a request.
     """
     value = _incompressible(15_000_000)
 
