@@ -12,6 +12,7 @@ from Tests.System.guest.shell import expect, run
 from Tests.System.rig.resp import CheckError
 
 MEMORY_MAX = 256 * MEBIBYTE
+WRITER_COUNT = 16
 CGROUP = Path("/sys/fs/cgroup/system.slice") / UNIT
 
 
@@ -28,7 +29,7 @@ def fill() -> None:
 
 
 def large_values() -> None:
-    """16 clients write values of 15 MB at once, three times each.
+    """Many clients write values of 15 MB at once, three times each.
 
     Not every write must succeed: a kernel that is short of socket memory drops segments, and the node
     disconnects a client that stalls within a request.
@@ -42,9 +43,9 @@ def large_values() -> None:
                 stored += client.call("SET", f"page:{number}", value) == "OK"
         return stored
 
-    with ThreadPoolExecutor(16) as threads:
-        stored = sum(threads.map(write, range(16)))
-    print(f"{stored} of 48 large values were stored")
+    with ThreadPoolExecutor(WRITER_COUNT) as threads:
+        stored = sum(threads.map(write, range(WRITER_COUNT)))
+    print(f"{stored} of {3 * WRITER_COUNT} large values were stored")
     expect("a large value was stored", stored > 0, True)
 
 
