@@ -78,6 +78,8 @@ def _survive(load: Callable[[], None]) -> None:
         # A kill is reported instead of the broken connection that it causes.
         expect("OOM kills", _oom_kills() - kills, 0)
     expect("the process and the restarts", (show("MainPID"), show("NRestarts")), (process, "0"))
+    # At the limit, survival is a matter of timing.
+    expect("the times that the cgroup reached its limit", _field(CGROUP / "memory.events", "max"), 0)
     peak = int((CGROUP / "memory.peak").read_text()) / MEBIBYTE
     resident = _field(Path(f"/proc/{process}/status"), "VmHWM:") / 1_024
     limit = service.info("maxmemory") / MEBIBYTE
