@@ -4,14 +4,16 @@ import signal
 import socket
 import time
 from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import closing, suppress
+from functools import partial
 from http import HTTPStatus
+from pathlib import Path
 
 from Tests.System.cases.doors import PUT, SET, TEXT, Link
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.container import container
-from Tests.System.rig.node import Node
+from Tests.System.rig.node import Node, wait_for
 from Tests.System.rig.resp import Command, ErrorReply, Reply, RESPClient, encode
 
 MEBIBYTE = 1 << 20
@@ -21,12 +23,14 @@ MEMORY_LIMIT = 128
 ALLOWANCE = 1.1 * MEMORY_LIMIT + 48
 
 
-def _full_nodes(stage: Stage, count: int = 1, *, has_default_limit: bool = False) -> list[Node]:
+def _full_nodes(
+    stage: Stage, count: int = 1, *, has_default_limit: bool = False, copies: int = 2
+) -> list[Node]:
     """Nodes that believe to be in a container of 256 MiB."""
     flags = ["--io-threads", "2"] + (
         [] if has_default_limit else ["--storage-max-memory-mb", str(MEMORY_LIMIT)]
     )
-    cluster = stage.cluster(0)
+    cluster = stage.cluster(0, copies=copies)
     host = stage.enter_context(container(CONTAINER * MEBIBYTE))
     for number in range(count):
         cluster.join(f"n{number}", stage.binaries, host=host, flags=flags)
@@ -76,7 +80,10 @@ def stuck_subscribers(stage: Stage) -> None:
     publisher, message = stage.client(node), stage.dice.randbytes(20 << 10)
     for _ in range(240):
         publisher.perform([("PUBLISH", "news", message)] * 51)
-    _report_disconnected(stage, node, len(subscribers) - 2, len(subscribers))
+    least = len(subscribers) - 2
+    # Messages are delivered after PUBLISH has replied.
+    wait_for("disconnections", lambda: node.metrics()["client_backlog_overflows_total"] >= least)
+    _report_disconnected(stage, node, least, len(subscribers))
     _report_peak(stage, "subscribers", [node], 1.1 * 1_024 + 48)
 
 
@@ -216,6 +223,37 @@ def crowd_of_large_values(stage: Stage) -> None:
     _report_peak(stage, "the crowd", [node], ALLOWANCE + 8 * len(page) / MEBIBYTE)
 
 
+def _socket_bytes(port: int) -> int:
+    """What the kernel holds for the connections of a listener, unread or unsent."""
+    rows = (line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:])
+    queues = (row[4].split(":") for row in rows if int(row[1].split(":")[1], 16) == port)
+    return sum(int(unsent, 16) + int(unread, 16) for unsent, unread in queues)
+
+
+def socket_buffers(stage: Stage) -> None:
+    """60 clients move values of 15 MB in a container of 256 MiB, which is also charged for their sockets."""
+    (node,) = _full_nodes(stage, has_default_limit=True)
+    page, count = stage.dice.randbytes(15_000_000), stage.vary(60)
+    stage.client(node).expect("OK", "SET", "page", page)
+    loads = {
+        "resp": SET.store(b"page", page) * 2 + b"GET page\r\n",
+        "memcached": TEXT.store(b"page", page) * 2 + b"get page\r\n",
+        "http": PUT.store(b"page", page) * 2 + b"GET /v1/keys/page HTTP/1.1\r\n\r\n",
+    }
+    for protocol, request in loads.items():
+        port, peak = node.port(protocol), 0
+        with ThreadPoolExecutor(1) as thread:
+            loading = thread.submit(_hoard, stage, port, count, [request])
+            for _ in range(10_000):
+                if wait([loading], 0.05).done:
+                    break
+                peak = max(peak, _socket_bytes(port))
+            loading.result()
+        stage.report(
+            f"{protocol}: {peak / count / 1024:.0f} KiB for each client", holds=0 < peak < count << 19
+        )
+
+
 def long_pipeline(stage: Stage) -> None:
     """A client writes 100 MB of requests before it reads, at a node that has the room: all are answered."""
     node = stage.cluster(1).nodes[0]
@@ -274,6 +312,72 @@ def commands_on_large_values(stage: Stage) -> None:
             writer.expect("OK", "SET", "string", b"".join(members))
             writer.perform([("SADD", "set", *members)])
             _burst(stage, f"{name} at {entry.name}", [entry], 30, commands)
+        _report_peak(stage, name, nodes, CONTAINER)
+
+
+def compressible_values(stage: Stage) -> None:
+    """Many clients read values of 8 MB and of 200 kB that compress well, in containers of 256 MiB."""
+    nodes = _full_nodes(stage, 4, has_default_limit=True)
+    keys = [f"page:{number}" for number in range(8)]
+    for size, count, depth in ((stage.vary(8_000_000), 64, 1), (stage.vary(200_000), 32, 200)):
+        stage.client(nodes[0]).perform([("SET", key, b"c" * size) for key in keys])
+        reads: list[Command] = [("GET", key) for key in keys * 30]
+        for entry in nodes[:2]:
+            _burst(stage, f"GET at {entry.name}", [entry], count, partial(_window, reads, depth))
+        _report_peak(stage, f"values of {size} bytes", nodes, CONTAINER)
+
+
+def _window(commands: Sequence[Command], count: int, start: int) -> list[Command]:
+    return list(commands[start : start + count])
+
+
+def many_members(stage: Stage) -> None:
+    """16 clients combine two sorted sets of 400,000 members, in containers of 256 MiB."""
+    nodes, count = _full_nodes(stage, 3, has_default_limit=True), min(stage.vary(400_000), 410_000)
+    writer = stage.client(nodes[0])
+    pairs: list[int | str] = [part for one in range(count) for part in (one, f"{one:08}")]
+    loads: dict[str, Callable[[int], list[Command]]] = {
+        "ZINTERCARD": lambda _: [("ZINTERCARD", 2, "left", "right")],
+        "ZUNIONSTORE": lambda _: [("ZUNIONSTORE", "union", 2, "left", "right")],
+        "ZDIFF": lambda _: [("ZDIFF", 2, "left", "right")],
+        "ZRANGESTORE": lambda _: [("ZRANGESTORE", "union", "left", 0, -1)],
+        "SORT": lambda _: [("SORT", "left", "STORE", "union")],
+        "DUMP": lambda _: [("DUMP", "left")],
+    }
+    for name, commands in loads.items():
+        # Full nodes may evict the sets.
+        for key in ("left", "right"):
+            writer.perform(
+                ("ZADD", key, *pairs[start : start + 10_000]) for start in range(0, 2 * count, 10_000)
+            )
+        _burst(stage, name, nodes[:1], 16, commands)
+        _report_peak(stage, name, nodes, CONTAINER)
+
+
+def short_commands_make_large_values(stage: Stage) -> None:
+    """Clients write at an offset of 16 MB in new keys, with three copies, in containers of 256 MiB."""
+    nodes = _full_nodes(stage, 3, has_default_limit=True, copies=3)
+    offset = min(stage.vary(16_000_000), 16_000_000)
+    loads: dict[str, Callable[[int], list[Command]]] = {
+        "SETRANGE": lambda one: [("SETRANGE", f"range:{one}", offset, "x")],
+        "SETBIT": lambda one: [("SETBIT", f"bits:{one}", 8 * offset, 1)],
+        "BITFIELD": lambda one: [("BITFIELD", f"field:{one}", "SET", "u8", 8 * offset, 1)],
+    }
+    for name, commands in loads.items():
+        _burst(stage, name, nodes[:1], 64, commands)
+        _report_peak(stage, name, nodes, CONTAINER)
+    keys = [f"part:{number}" for number in range(100)]
+    writes: list[Command] = [("SETRANGE", key, offset, "x") for key in keys]
+    script = "for _, key in ipairs(KEYS) do redis.call('setrange', key, ARGV[1], 'x') end"
+    stage.client(nodes[0]).pipeline([("MULTI",), *writes[:4], ("EXEC",)])
+    _report_peak(stage, "a short transaction", nodes, CONTAINER)
+    batches: dict[str, list[Command]] = {
+        "a transaction": [("MULTI",), *writes, ("EXEC",)],
+        "a script": [("EVAL", script, len(keys), *keys, offset)],
+    }
+    for name, batch in batches.items():
+        is_refused = isinstance(stage.client(nodes[0]).pipeline(batch)[-1], ErrorReply)
+        stage.report(f"{name} is {'' if is_refused else 'not '}refused", holds=is_refused)
         _report_peak(stage, name, nodes, CONTAINER)
 
 
