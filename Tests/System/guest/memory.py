@@ -3,7 +3,7 @@
 import random
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import closing
 from pathlib import Path
 
 from Tests.System.guest import life_cycle, service
@@ -12,7 +12,7 @@ from Tests.System.guest.shell import expect, run
 from Tests.System.rig.resp import CheckError
 
 MEMORY_MAX = 256 * MEBIBYTE
-WRITER_COUNT = 16
+WRITER_COUNT = 48
 CGROUP = Path("/sys/fs/cgroup/system.slice") / UNIT
 
 
@@ -29,24 +29,19 @@ def fill() -> None:
 
 
 def large_values() -> None:
-    """Many clients write values of 15 MB at once, three times each.
-
-    Not every write must succeed: a kernel that is short of socket memory drops segments, and the node
-    disconnects a client that stalls within a request.
-    """
+    """Many clients write values of 15 MB at once, three times each; all are stored."""
     value = _incompressible(15_000_000)
 
     def write(number: int) -> int:
         stored = 0
-        with closing(service.connect()) as client, suppress(ConnectionError):
+        with closing(service.connect()) as client:
             for _ in range(3):
                 stored += client.call("SET", f"page:{number}", value) == "OK"
         return stored
 
     with ThreadPoolExecutor(WRITER_COUNT) as threads:
         stored = sum(threads.map(write, range(WRITER_COUNT)))
-    print(f"{stored} of {3 * WRITER_COUNT} large values were stored")
-    expect("a large value was stored", stored > 0, True)
+    expect("the large values that were stored", stored, 3 * WRITER_COUNT)
 
 
 def stalled_subscriber() -> None:
