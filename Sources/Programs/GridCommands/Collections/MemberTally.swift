@@ -13,12 +13,12 @@ struct MemberTally {
 
     /// In the order in which the members were added.
     private(set) var rows: [Row] = []
-    private let lists: [ItemList]
+    private let lists: [PackedItems]
     /// A hash table of positions in `rows` with linear probing, which is at most half full.
     private var places: [Int32]
 
     /// Makes a tally to which up to `capacity` members of `lists` can be added.
-    init(of lists: [ItemList], capacity: Int) {
+    init(of lists: [PackedItems], capacity: Int) {
         self.lists = lists
         places = Array(repeating: Self.unused, count: 2 * capacity + 1)
     }

@@ -86,7 +86,7 @@ struct Popping: Sendable {
     }
 
     private func write(_ result: CollectionResult, of key: [UInt8], to reply: inout RESPWriter) {
-        let items = ItemList(result)
+        let items = PackedItems(result)
         reply.beginArray(count: count == nil ? 1 + items.count : 2)
         reply.writeBulk(key)
         if count != nil { reply.beginArray(count: kind == .list ? items.count : items.count / 2) }

@@ -8,7 +8,7 @@ import GridStore
 /// difference. So a much larger set is not listed; the leader's members are looked up in it instead.
 struct SetOperands: Sendable {
     struct Members: Sendable {
-        fileprivate(set) var names = ItemList()
+        fileprivate(set) var names = PackedItems()
         /// Empty for a set.
         fileprivate var scores: [Double] = []
 
@@ -57,7 +57,7 @@ struct SetOperands: Sendable {
 
     /// Takes the answers to the ``requests(for:)``.
     mutating func receive(_ answers: [CacheAnswer]) throws(CommandError) {
-        let asked = leader.members?.names ?? ItemList()
+        let asked = leader.members?.names ?? PackedItems()
         var listed: Int?
         for ((index, question), answer) in zip(questions, answers) {
             switch question {
@@ -107,7 +107,7 @@ struct SetOperands: Sendable {
             return CollectionOperation(.list, of: kind, kind == .set ? [] : .withValues, first: limit)
         case .lookup(let kind):
             var operation = CollectionOperation(.get, of: kind)
-            for member in leader.members?.names ?? ItemList() { operation.append(member.span) }
+            for member in leader.members?.names ?? PackedItems() { operation.append(member.span) }
             return operation
         }
     }

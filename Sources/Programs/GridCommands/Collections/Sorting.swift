@@ -101,15 +101,15 @@ struct Sorting: Sendable {
 
     /// What is returned or stored; a value that is missing is empty.
     private func values(_ workspace: inout Workspace, _ client: borrowing ClientState) throws(CommandError)
-        -> (ItemList, isMissing: [Bool])
+        -> (PackedItems, isMissing: [Bool])
     {
-        var (values, isMissing) = (ItemList(), [Bool]())
+        var (values, isMissing) = (PackedItems(), [Bool]())
         guard let entry = try workspace.require(client.read(key)).entry else { return (values, isMissing) }
         guard let kind = entry.kind, kind != .hash else { throw .wrongType }
         let listing =
             kind == .set
             ? CollectionOperation(.list, of: .set) : CollectionOperation(.range, of: kind, second: -1)
-        let elements = ItemList(try workspace.operate(listing, on: key, for: client))
+        let elements = PackedItems(try workspace.operate(listing, on: key, for: client))
         var order = try ascendingOrder(of: elements, in: kind, &workspace, client)
         if isDescending { order.reverse() }
         let patterns = outputs.isEmpty ? [[UInt8(ascii: "#")]] : outputs
@@ -119,13 +119,14 @@ struct Sorting: Sendable {
                 let bytes = found ?? []
                 values.append(bytes.span)
                 isMissing.append(found == nil)
+                try Self.checkSize(of: values, for: client)
             }
         }
         return (values, isMissing)
     }
 
     private func ascendingOrder(
-        of elements: ItemList, in kind: CollectionKind, _ workspace: inout Workspace,
+        of elements: PackedItems, in kind: CollectionKind, _ workspace: inout Workspace,
         _ client: borrowing ClientState
     ) throws(CommandError) -> [Int] {
         guard !keepsOrder else {
@@ -133,7 +134,7 @@ struct Sorting: Sendable {
             guard kind == .set else { return Array(elements.indices) }
             return elements.indices.sorted { elements[$0].lexicographicallyPrecedes(elements[$1]) }
         }
-        var (numbers, texts) = ([Double](), ItemList())
+        var (numbers, texts) = ([Double](), PackedItems())
         for element in elements {
             var weight = Array(element)
             if let weights { weight = try value(of: weight, by: weights, &workspace, client) ?? [] }
@@ -142,12 +143,22 @@ struct Sorting: Sendable {
                 throw CommandError("ERR One or more scores can't be converted into double")
             }
             if isAlphabetic { texts.append(weight.span) } else { numbers.append(number) }
+            try Self.checkSize(of: texts, for: client)
         }
         return elements.indices.sorted {
             if isAlphabetic, texts[$0] != texts[$1] { return texts[$0].lexicographicallyPrecedes(texts[$1]) }
             if !isAlphabetic, numbers[$0] != numbers[$1] { return numbers[$0] < numbers[$1] }
             return elements[$0].lexicographicallyPrecedes(elements[$1])
         }
+    }
+
+    /// Any number of elements may name the same large value.
+    private static func checkSize(of values: PackedItems, for client: borrowing ClientState)
+        throws(CommandError)
+    {
+        let maximum = client.configuration.maximumReplyByteCount
+        guard values.byteCount > maximum else { return }
+        throw CommandError(.valueTooLarge(byteCount: values.byteCount, maximum: maximum), isUpdate: false)
     }
 
     /// Resolves a `BY` or `GET` pattern: `#` is the element, which otherwise replaces the first `*` in a key or in `key->field`.

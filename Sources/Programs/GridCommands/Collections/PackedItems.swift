@@ -4,7 +4,7 @@ import GridStore
 /// A list of byte strings in one buffer.
 ///
 /// An array for each would take some fifty bytes more, which is several times the size of a typical element.
-struct ItemList: RandomAccessCollection, Sendable {
+struct PackedItems: RandomAccessCollection, Sendable {
     private var bytes: [UInt8] = []
     private var ends: [Int] = []
 
@@ -16,6 +16,7 @@ struct ItemList: RandomAccessCollection, Sendable {
         result.forEachItem { if let item = $0 { append(item) } }
     }
 
+    var byteCount: Int { bytes.count }
     var startIndex: Int { 0 }
     var endIndex: Int { ends.count }
 
