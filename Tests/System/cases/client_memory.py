@@ -161,10 +161,13 @@ def long_replies(stage: Stage) -> None:
             "reads of several keys": [("GET", key) for key in keys * 25],
             "reads beside a script": [("EVAL", "return 1", 0), *[("GET", keys[0])] * 200],
             "reads of a hash": [("HGETALL", "hash")] * 200,
+            "SORT with GET": [("SORT", "list", "GET", "page:*")],
+            "SORT with BY": [("SORT", "list", "BY", "page:*", "ALPHA", "LIMIT", 0, 1)],
             "a greedy script": [("EVAL", doubling, 1, keys[0])],
         }
         for name, commands in loads.items():
             client = stage.client(stage.dice.choice(nodes))
+            client.perform([("DEL", "list"), ("RPUSH", "list", *[0] * 200)])
             client.perform([("HSET", "hash", "page", page), *(("SET", key, page) for key in keys)])
             reply = client.pipeline([("MULTI",), *commands, ("EXEC",)])[-1]
             parts = reply if isinstance(reply, list) else [reply]
@@ -325,6 +328,23 @@ def compressible_values(stage: Stage) -> None:
         for entry in nodes[:2]:
             _burst(stage, f"GET at {entry.name}", [entry], count, partial(_window, reads, depth))
         _report_peak(stage, f"values of {size} bytes", nodes, CONTAINER)
+    client = stage.client(nodes[0])
+    for size, count, name in (
+        (15_000_000, 30, "STRLEN"),
+        (15_000_000, 30, "GETDEL"),
+        (200_000, 2_000, "GET"),
+    ):
+        keys = [f"value:{number}" for number in range(count)]
+        for key in keys:
+            client.expect("OK", "SET", key, b"c" * size)
+        reply = client.pipeline([("MULTI",), *((name, key) for key in keys), ("EXEC",)])[-1]
+        is_refused = isinstance(reply, ErrorReply) and client.count_present(keys) == count
+        stage.report(f"a transaction of {name}: {reply!s:.100}", holds=is_refused)
+        _report_peak(stage, f"a transaction of {name}", nodes, CONTAINER)
+    reply = client.pipeline([("MULTI",), *(("GETDEL", key) for key in keys), ("EXEC",)])[-1]
+    is_told = isinstance(reply, ErrorReply) and "may have been applied" in reply.message
+    stage.report(f"many GETDEL: {reply!s:.150}", holds=is_told and client.count_present(keys) == 0)
+    _report_peak(stage, "many GETDEL", nodes, CONTAINER)
 
 
 def _window(commands: Sequence[Command], count: int, start: int) -> list[Command]:

@@ -66,6 +66,12 @@ final class RequestGroup: @unchecked Sendable {
     }
 
     private func begin(isLarge: Bool) {
+        if requests.first?.attemptsLocks == true {
+            let byteCount = requests.reduce(0) { $0 + reading.values.lockedReadSize(of: $1.key).byteCount }
+            guard byteCount <= maximumLockedByteCount else {
+                return completion(requests.map { _ in refusal(byteCount) })
+            }
+        }
         // A transaction that was postponed waits before it takes its locks again.
         guard requests.first?.attemptsLocks != true || reading.values.admitsLockedReads() else {
             _ = plane.loop.schedule(after: ClientBuffers.retryInterval) {
@@ -93,8 +99,7 @@ final class RequestGroup: @unchecked Sendable {
             begunCount += 1
             keyCount += requests[index].keyCount
             if valueByteCount > reading.maximumByteCount, requests[index].onlyReads {
-                let maximum = reading.maximumByteCount
-                receive(.failed(.valueTooLarge(byteCount: valueByteCount, maximum: maximum)), at: index)
+                receive(refusal(valueByteCount), at: index)
             } else if let answer = performLocally(requests[index]) {
                 receive(answer, at: index)
             } else {
@@ -103,6 +108,13 @@ final class RequestGroup: @unchecked Sendable {
         }
         isBeginning = false
         if answeredCount == requests.count { completion(answers) }
+    }
+
+    /// A transaction may read more than a reply holds, because its steps read whole values also for commands such as `STRLEN`.
+    private var maximumLockedByteCount: Int { min(reading.maximumByteCount, .max / 2) * 2 }
+
+    private func refusal(_ byteCount: Int) -> CacheAnswer {
+        .failed(.valueTooLarge(byteCount: byteCount, maximum: reading.maximumByteCount))
     }
 
     private var pendingCount: Int { begunCount - answeredCount }
@@ -133,6 +145,10 @@ final class RequestGroup: @unchecked Sendable {
     }
 
     private func receive(_ answer: CacheAnswer, at index: Int) {
+        // The parts of a locked transaction must all run. Their values may each be too small to be postponed, so they are dropped here.
+        let isDropped =
+            valueByteCount > maximumLockedByteCount && requests[index].usesLocks && answer.valueByteCount > 0
+        let answer = isDropped ? refusal(valueByteCount) : answer
         valueByteCount += answer.valueByteCount
         reading.values.add(byteCount: answer.valueByteCount * requests[index].copyCount)
         if let size = answer.postponedSize { reading.values.expect(size, ofLockedReads: requests[index].key) }
