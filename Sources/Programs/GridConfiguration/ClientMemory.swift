@@ -40,10 +40,12 @@ package struct ClientMemory: Hashable, Sendable {
         }
     }
 
-    /// The memory limit that leaves room in a container for values in transit: between a quarter and half of it.
+    /// The memory limit that leaves room in a container for values in transit: at most half of it, and enough for a large entry.
     static func memoryLimit(inContainerOf byteCount: Int, valueByteCount: Int) -> Int {
         let rest = byteCount - programByteCount - leastThreadCount * transitValueCount * valueByteCount
-        return min(max(rest / 11 * 10, byteCount / 4), byteCount / 2)
+        // Two shards need 3.6 times the largest value for a collection of that size to fit into one.
+        let least = min(byteCount / 4, max(valueByteCount, 16 << 20) * 29 / 8)
+        return min(max(rest / 11 * 10, least), byteCount / 2)
     }
 
     /// The limit on the large requests that are in transit together.

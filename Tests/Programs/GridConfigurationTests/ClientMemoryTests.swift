@@ -56,7 +56,7 @@ struct ClientMemoryTests {
 
     @Test(
         "Only a container limits a request or reply, and never below one value",
-        arguments: [(nil, nil), (128, 17), (256, 22), (2_048, 145)] as [(Int?, Int?)])
+        arguments: [(nil, nil), (128, 17), (256, 24), (2_048, 145)] as [(Int?, Int?)])
     func messages(container: Int?, expected: Int?) throws {
         #expect(try memory(container: container).messageByteCount.map { $0 >> 20 } == expected)
     }

@@ -105,7 +105,7 @@ struct DefaultTests {
         "The default memory limit is at most half of a small container, and holds the largest value",
         arguments: [
             (512, [], 256, false), (8_192, [], 1_024, false), (1, [], 22, true),
-            (256, [], 64, false), (384, [], 160, false), (256, ["--storage-max-value-mb=1"], 128, false),
+            (256, [], 58, false), (384, [], 160, false), (256, ["--storage-max-value-mb=1"], 128, false),
             (128, [], 32, false),
             (512, ["--storage-max-value-mb=256"], 342, false),
             (512, ["--storage-shard-count=32"], 686, true),
