@@ -24,6 +24,7 @@ def parse_options() -> argparse.Namespace:
     add("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
     add("--transport", choices=[*TRANSPORTS, "both"])
     add("--memory", choices=[*MEMORIES, "both"])
+    add("--one-variant", action="store_true", help="run each case once; four seeds cover all combinations")
     add("--runs", type=program.positive, default=1, help="of each, with consecutive seeds (default: 1)")
     add("--seed", type=int, default=1, help="varies sizes and timings; 1 gives those stated below (default)")
     add("--logs", type=Path, help="a folder for the logs and the history of each run")
@@ -33,13 +34,15 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
-def variants(case: Case, transport: str | None, memory: str | None, seed: int) -> list[Variant]:
+def variants(case: Case, options: argparse.Namespace, seed: int) -> list[Variant]:
+    transport, memory, turn = options.transport, options.memory, seed + CASES.index(case)
     transports = [each for each in case.transports if transport in (None, "both", each)]
     memories = [each for each in case.memories if memory in (None, "both", each)]
     pairs = list(itertools.product(transports, memories))
     if transport is None and memory is None and len(transports) == len(memories):
-        turn = (seed + CASES.index(case)) % 2
-        pairs = list(zip(transports, memories[::-1] if turn else memories, strict=True))
+        pairs = list(zip(transports, memories[::-1] if turn % 2 else memories, strict=True))
+    if options.one_variant and pairs:
+        pairs = [pairs[turn // 2 % len(pairs)]]
     return [Variant(*pair, seed) for pair in pairs]
 
 
@@ -68,7 +71,7 @@ def check() -> list[str]:
         for seed in range(options.seed, options.seed + options.runs)
         for case in CASES
         if case.name in options.cases or not options.cases
-        for variant in variants(case, options.transport, options.memory, seed)
+        for variant in variants(case, options, seed)
     ]
     if not runs:
         raise CheckError("none of these cases runs with this transport and memory")

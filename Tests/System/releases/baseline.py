@@ -1,8 +1,10 @@
-"""The releases of gridcached that the current build is compared with."""
+"""The releases of gridcached that the current build is compared with. As a program, it builds those named."""
 
 import argparse
+import fcntl
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 from Tests.System.rig.resp import CheckError
@@ -27,8 +29,16 @@ def build(commit: str) -> Path:
     """Builds a release below .build, unless that was done before; returns the folder of its binaries."""
     sources = REPOSITORY / ".build" / f"baseline-{commit}"
     binaries = sources / ".build" / "release"
-    if (binaries / "gridcached").exists():
-        return binaries
+    sources.parent.mkdir(exist_ok=True)
+    # Steps that run side by side may need the same release.
+    with sources.with_suffix(".lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (binaries / "gridcached").exists():
+            build_from_git(commit, sources)
+    return binaries
+
+
+def build_from_git(commit: str, sources: Path) -> None:
     archive = subprocess.run(["git", "-C", REPOSITORY, "archive", commit], capture_output=True, check=False)
     if archive.returncode != 0:
         raise CheckError(f"git has no commit {commit}; fetch the whole history, or pass --baseline")
@@ -37,4 +47,8 @@ def build(commit: str) -> Path:
     subprocess.run(["tar", "-x", "-C", sources], input=archive.stdout, check=True)
     flags = ["--configuration", "release", "-debug-info-format", "none", "--product", "gridcached"]
     subprocess.run(["swift", "build", *flags], cwd=sources, check=True)
-    return binaries
+
+
+if __name__ == "__main__":
+    for named in sys.argv[1:]:
+        build(named)

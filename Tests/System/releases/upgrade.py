@@ -151,8 +151,10 @@ def upgrade_from(old_binaries: Path, options: argparse.Namespace) -> list[str]:
 def check() -> list[str]:
     parser = program.options(__doc__, 20_000, "changes before the upgrade begins")
     baseline.add_option(parser)
+    parser.add_argument("commits", nargs="*", metavar="COMMIT", help="of the releases (default: all)")
     options = parser.parse_args()
-    releases = [options.baseline] if options.baseline else map(baseline.build, baseline.COMMITS)
+    commits = options.commits or baseline.COMMITS
+    releases = [options.baseline] if options.baseline else map(baseline.build, commits)
     return [finding for binaries in releases for finding in upgrade_from(binaries, options)]
 
 

@@ -24,7 +24,7 @@ class EachStepTests(unittest.TestCase):
         run = subprocess.run(
             [self.root / ".ci/each-step", ".ci/steps"], capture_output=True, text=True, timeout=120
         )
-        return run.returncode, re.findall(r"^\.ci/\S+ +(\D+?) +\d+ s$", run.stdout, re.MULTILINE)
+        return run.returncode, re.findall(r"^\.ci/\S+ +(\D+?) +\d+ s ", run.stdout, re.MULTILINE)
 
     def test_a_run_goes_on_after_a_failure_and_repeats_only_that(self) -> None:
         self.add("10-bad", "exit 3")
@@ -42,6 +42,20 @@ class EachStepTests(unittest.TestCase):
         self.assertEqual(self.results(), (0, ["passed before", "passed"]))
         (self.root / "Sources/code").write_text("text")
         self.assertEqual(self.results(), (0, ["passed", "passed"]))
+
+    def test_a_step_reads_the_scripts_that_it_uses_through_others(self) -> None:
+        topics = self.root / "Tests/System"
+        for name in ("faults", "rig", "zones"):
+            (topics / name).mkdir(parents=True)
+        (topics / "faults/cases.py").write_text("import Tests.System.rig.node")
+        (self.root / ".ci/flags").write_text("true Tests.System.faults")
+        self.add("10-faults", "# inputs: Tests", "# Unlike Tests/System/zones.", ". .ci/flags")
+        self.results()
+
+        (topics / "zones/cases.py").write_text("text")
+        self.assertEqual(self.results(), (0, ["passed before"]))
+        (topics / "rig/node.py").write_text("text")
+        self.assertEqual(self.results(), (0, ["passed"]))
 
     def test_a_pass_is_not_kept_if_the_inputs_changed_meanwhile(self) -> None:
         self.add("10-slow", "echo text >Sources/code")
