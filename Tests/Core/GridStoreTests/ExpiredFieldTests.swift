@@ -86,6 +86,16 @@ struct ExpiredFieldTests {
         #expect(try isLive(by: look, at: start))
     }
 
+    @Test("A wrong clock hides a string while it lasts, and does not remove it", arguments: Look.allCases)
+    func stringAhead(look: Look) throws {
+        try store.put(bytes("value"), key, version(1), expiry: start + .seconds(600))
+        store.sweepRound(at: start)
+
+        #expect(try !isLive(by: look, at: start + .seconds(3_600)))
+
+        #expect(store.get(key, at: start) == bytes("value"))
+    }
+
     @Test("A write reports the expiry of a collection that the sweep has not reached")
     func keyReplaced() throws {
         try fill(store, count: 3, stays: true, expiry: start + .seconds(30))

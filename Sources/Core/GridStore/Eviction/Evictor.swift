@@ -85,8 +85,11 @@ struct Evictor {
     mutating func noteSweep(at now: WallTime) { sweptAt = now }
 
     /// Whether an entry expires so soon after the last sweep that a wall clock which has passed its expiry is not far off.
-    func isDueAtNextSweep(_ entry: Entry) -> Bool {
-        sweptAt.map { entry.isExpired(at: $0 + .seconds(2)) } ?? true
+    ///
+    /// The bound is tighter for a collection, because its tombstone replaces the copies of the other owners too.
+    func trustsExpiry(of entry: Entry) -> Bool {
+        let lead = entry.isCollection ? .seconds(2) : Self.longestSweepInterval
+        return sweptAt.map { entry.isExpired(at: $0 + lead) } ?? true
     }
 
     /// Resets the evictor after all entries were removed; the statistics are kept.

@@ -379,12 +379,12 @@ struct Shard: ~Copyable {
     ///
     /// Threads read the clock before they come here. Once one of them has found a value expired, another must not serve or renew it.
     ///
-    /// The tombstone of a collection replaces the copies of the other owners too, so it waits until the trusted time agrees.
+    /// A wall clock that has jumped ahead only hides the value: it stays until the trusted time agrees.
     @inline(never)
     mutating func endExpired(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime) {
         guard let location = table.directory.find(key, fingerprint), location.entry.isExpired(at: now),
             !table.isFlushed(location.entry), !PlantedDefect.servedAfterExpiry.isPlanted,
-            !location.entry.isCollection || evictor.isDueAtNextSweep(location.entry)
+            evictor.trustsExpiry(of: location.entry)
         else { return }
         evictor.end(location.entry, at: location.reference, now: now, &table)
         table.reclaimIfDue()

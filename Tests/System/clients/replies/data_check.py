@@ -70,14 +70,6 @@ class DataCheck:
             self._digests[key] = digest
         return changed
 
-    def may_be_expiring_string(self, key: str) -> bool:
-        if key in _MEMCACHED_KEYS:
-            return True
-        return (
-            self._valkey.call(["TYPE", key]).text == b"string"
-            and self._valkey.call(["TTL", key]).text != b"-1"
-        )
-
     def _reads(self, key: str) -> list[tuple[Command, Value]]:
         """The commands that show all of a key, with Valkey's replies."""
         kind = self._valkey.call(["TYPE", key])

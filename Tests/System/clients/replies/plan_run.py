@@ -52,17 +52,11 @@ class PlanRun:
     def _read_under_wrong_clock(self, step: Step) -> None:
         """Such reads may miss, fail or time out, so nobody awaits them; but they must not change the data."""
         protocol = step.client.protocol
-        # A read removes the node's copy of a string that looks expired, and its repair takes up to minutes.
-        requests = [
-            request
-            for request in step.requests
-            if not any(map(self._data.may_be_expiring_string, dialects.keys_of(request.commands)))
-        ]
         with (
             closing(self._testbed.connect(step.client.node, protocol)) as wire,
             self._testbed.during(step.fault),
         ):
-            wire.send(dialects.encoded(protocol, requests))
+            wire.send(dialects.encoded(protocol, step.requests))
             time.sleep(SWEEP_SECONDS)
         self._compare_at_all_nodes()
 
