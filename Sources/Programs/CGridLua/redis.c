@@ -101,9 +101,8 @@ static int call(lua_State *lua, int raises) {
     cgrid_lua_text *arguments = count <= 16 ? few : lua_newuserdata(lua, (size_t)count * sizeof *arguments);
     for (int index = 0; index < count; index++) {
         if (lua_type(lua, index + 1) == LUA_TNUMBER) {
-            char digits[64];
-            int length = snprintf(digits, sizeof digits, "%.17g", lua_tonumber(lua, index + 1));
-            lua_pushlstring(lua, digits, (size_t)length);
+            char digits[CGRID_LUA_NUMBER_ROOM];
+            lua_pushlstring(lua, digits, run->task->spell(lua_tonumber(lua, index + 1), digits));
             lua_replace(lua, index + 1);
         } else if (lua_type(lua, index + 1) != LUA_TSTRING) {
             return fail(lua, "ERR Lua redis lib command arguments must be strings or integers", raises);
@@ -214,8 +213,4 @@ void open_redis(lua_State *lua) {
     lua_pushinteger(lua, major << 16 | minor << 8 | patch);
     lua_setfield(lua, -2, "REDIS_VERSION_NUM");
     lua_pop(lua, 1);
-}
-
-int cgrid_spell_number(double number, unsigned char *digits, size_t room) {
-    return snprintf((char *)digits, room, "%.17g", number);
 }

@@ -1,6 +1,5 @@
 #include "parts.h"
 
-#include <stdio.h>
 #include <string.h>
 
 // Tables within tables, as deep as Redis would go before it gives up is of no use to anybody.
@@ -110,9 +109,8 @@ static void append_table(lua_State *lua, struct run *run, int depth) {
         const char *text = lua_tolstring(lua, -1, &count);
         append_line(lua, run, "+", text, count);
     } else if (push_field(lua, "double", LUA_TNUMBER)) {
-        char digits[32];
-        int digit_count = snprintf(digits, sizeof digits, "%.17g", lua_tonumber(lua, -1));
-        append_typed(lua, run, ",", digits, (size_t)digit_count);
+        char digits[CGRID_LUA_NUMBER_ROOM];
+        append_typed(lua, run, ",", digits, run->task->spell(lua_tonumber(lua, -1), digits));
     } else if (push_field(lua, "big_number", LUA_TSTRING)) {
         const char *text = lua_tolstring(lua, -1, &count);
         append_typed(lua, run, "(", text, count);

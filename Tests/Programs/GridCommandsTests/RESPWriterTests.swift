@@ -69,6 +69,19 @@ struct RESPWriterTests {
         #expect(written(.three) { $0.writeDouble(.nan) } == ",nan\r\n")
     }
 
+    @Test(
+        "A double has the fewest digits that identify it, in the notation of Redis",
+        arguments: [
+            "0.1", "-3.14", "1700000000.123", "0.30000000000000004", "0.000001", "1e-7", "0.0012345678",
+            "1.2345678e-4", "1.23456789012345e+7", "4611686018427387904", "4611686018427389000", "1e+19",
+            "5e-324", "-1.7976931348623157e+308",
+        ])
+    func shortestDoubles(text: String) throws {
+        let number = try #require(Double(text))
+
+        #expect(written(.three) { $0.writeDouble(number) } == ",\(text)\r\n")
+    }
+
     @Test("An error stays one line whatever it quotes")
     func errorLine() {
         #expect(written(.two) { $0.writeError(Array("ERR a\r\nb".utf8)) } == "-ERR a  b\r\n")

@@ -30,6 +30,11 @@ typedef int (*cgrid_lua_command)(
     void *context, const cgrid_lua_text *arguments, size_t count, int speaks_three, size_t *weight,
     cgrid_lua_buffer *reply);
 
+enum { CGRID_LUA_NUMBER_ROOM = 32 };
+
+// Writes a number as Redis does into `CGRID_LUA_NUMBER_ROOM` bytes, and returns how many it took.
+typedef size_t (*cgrid_lua_spelling)(double number, char *digits);
+
 typedef struct {
     cgrid_lua_text script;
     // The digest of the script in hexadecimal digits, by which it is kept compiled.
@@ -47,6 +52,7 @@ typedef struct {
     int time_limit_in_milliseconds;
     // What a script may take, its reply included, or zero for `CGRID_LUA_MEMORY_LIMIT`. It must exceed what a kept state holds.
     size_t memory_limit;
+    cgrid_lua_spelling spell;
     cgrid_lua_command command;
     void *context;
 } cgrid_lua_task;
@@ -79,9 +85,6 @@ int cgrid_lua_run(const cgrid_lua_task *task, size_t *duration, cgrid_lua_buffer
 
 // Appends the reason why a text is no script, or nothing.
 void cgrid_lua_check(cgrid_lua_text script, cgrid_lua_buffer *problem);
-
-// Writes a number with 17 significant digits as Redis does, which Swift cannot; returns how many bytes that takes of `room`.
-int cgrid_spell_number(double number, unsigned char *digits, size_t room);
 
 // Writes the SHA-1 digest in 40 hexadecimal digits and a zero.
 void cgrid_lua_digest(const void *bytes, size_t count, char digits[41]);

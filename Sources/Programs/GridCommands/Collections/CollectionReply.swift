@@ -93,7 +93,7 @@ enum CollectionReply: UInt8, Hashable, Sendable {
             {
                 writer.writeDouble(Score(bytes: item)?.number ?? 0)
             } else if isSecond, self == .scoredPage {
-                writer.writeBulk(RESPWriter.spelling(of: Score(bytes: item)?.number ?? 0))
+                writer.writeBulk(DoubleSpelling.text(of: Score(bytes: item)?.number ?? 0))
             } else if self == .firstIndex || self == .indices {
                 writer.writeInteger(Int64(decimal: item) ?? 0)
             } else {

@@ -1,4 +1,3 @@
-private import CGridLua
 private import GridCollections
 
 /// The version of the protocol that a connection speaks.
@@ -261,26 +260,13 @@ package struct RESPWriter: Sendable {
 
     /// Writes a floating-point number; version 2 has bulk strings.
     package mutating func writeDouble(_ number: Double) {
-        let text = Self.spelling(of: number)
+        let text = DoubleSpelling.text(of: number)
         switch version {
         case .two: writeBulk(text)
         case .three:
             buffer.append(UInt8(ascii: ","))
             buffer.append(contentsOf: text.utf8)
             endLine()
-        }
-    }
-
-    static func spelling(of number: Double) -> String {
-        if number.isNaN { return "nan" }
-        if number.isInfinite { return number < 0 ? "-inf" : "inf" }
-        if let integer = Int64(exactly: number), integer.magnitude < 100_000_000_000_000_000 {
-            return "\(integer)"
-        }
-        return unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 32) { room in
-            // Safe because the function writes at most `room.count` bytes, and returns how many.
-            let count = unsafe cgrid_spell_number(number, room.baseAddress, room.count)
-            return unsafe String(decoding: room.prefix(Int(count)), as: UTF8.self)
         }
     }
 

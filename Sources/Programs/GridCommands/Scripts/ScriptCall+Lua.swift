@@ -94,6 +94,14 @@ extension ScriptCall {
                     argument_count: textCount - keyCount,
                     seed: 0, protocol_version: 0, redis_version: nil, time_limit_in_milliseconds: 0,
                     memory_limit: 0,
+                    spell: { number, digits in
+                        let text = DoubleSpelling.text(of: number).utf8
+                        // Safe because the caller has that much room, and the buffer takes no more.
+                        let room = unsafe UnsafeMutableRawBufferPointer(
+                            start: digits, count: Int(CGRID_LUA_NUMBER_ROOM))
+                        unsafe room.copyBytes(from: text)
+                        return text.count
+                    },
                     command: { context, arguments, count, speaksThree, weight, reply in
                         guard let context = unsafe context, let weight = unsafe weight,
                             let reply = unsafe reply

@@ -58,9 +58,10 @@ def normalized(value: Value, name: str, keeps_error_texts: bool) -> Value:
     # Whether Redis keeps the sign of a zero score depends on the encoding of the sorted set.
     if value.text == b"-0" and (name[0] == "Z" or name == "EXEC"):
         return replace(value, text=b"0")
-    # The digits of a score differ between versions of Redis; the double that they spell must be the same.
+    # For some doubles that need 15 digits or more, Redis does not find the shortest or the closest ones.
     if (name.startswith(("Z", "BZ")) or name == "EXEC") and LONG_SCORE.fullmatch(value.text):
-        return replace(value, text=repr(float(value.text)).encode())
+        shortest = repr(float(value.text)).encode()
+        return replace(value, text=shortest) if LONG_SCORE.fullmatch(shortest) else value
     return replace(
         value, elements=tuple(normalized(each, name, keeps_error_texts) for each in value.elements)
     )
