@@ -143,7 +143,7 @@ def hoarding_clients(stage: Stage) -> None:
         writer.expect("OK", "SET", "page", page)
         _hoard(stage, port, count, parts)
         # The manual allows eight values in transit for each of the two threads.
-        _report_peak(stage, name, [node], ALLOWANCE + 8 * len(page) / MEBIBYTE)
+        _report_peak(stage, name, [node], ALLOWANCE + 2 * 8 * len(page) / MEBIBYTE)
     reply = writer.call("MGET", *["page"] * 200)
     stage.report("a reply of 200 values is refused", holds=isinstance(reply, ErrorReply))
     _report_peak(stage, "that reply", [node], CONTAINER)
@@ -223,7 +223,7 @@ def crowd_of_large_values(stage: Stage) -> None:
     page, clients = stage.dice.randbytes(stage.vary(2_000_000)), [stage.client(node) for _ in range(300)]
     _in_parallel(stage, "writes", len(clients), lambda one: clients[one].call("SET", "page", page), "OK")
     _in_parallel(stage, "reads", len(clients), lambda one: clients[one].call("GET", "page"), page)
-    _report_peak(stage, "the crowd", [node], ALLOWANCE + 8 * len(page) / MEBIBYTE)
+    _report_peak(stage, "the crowd", [node], ALLOWANCE + 2 * 8 * len(page) / MEBIBYTE)
 
 
 def _socket_bytes(port: int) -> int:
