@@ -96,10 +96,10 @@ struct ScriptTests {
 
     @Test("A number that a script passes to a command or replies with has the fewest digits")
     func numbers() {
-        let script = "redis.call('mset','a',0.1,'b',1e15) return {double=0.7}"
+        let script = "redis.call('mset','{t}a',0.1,'{t}b',1e15) return {double=0.7}"
 
         #expect(evaluate(script, "0") == "$3\r\n0.7\r\n")
-        #expect(harness.command("MGET a b") == "*2\r\n$3\r\n0.1\r\n$16\r\n1000000000000000\r\n")
+        #expect(harness.command("MGET {t}a {t}b") == "*2\r\n$3\r\n0.1\r\n$16\r\n1000000000000000\r\n")
     }
 
     @Test("A script that changes nothing asks nobody to change anything")
