@@ -14,7 +14,7 @@ from Tests.System.cases.doors import PUT, SET, TEXT, Link
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.container import container
 from Tests.System.rig.node import Node, wait_for
-from Tests.System.rig.resp import Command, ErrorReply, Reply, RESPClient, encode
+from Tests.System.rig.resp import TIMEOUT_SECONDS, Command, ErrorReply, Reply, RESPClient, encode
 
 MEBIBYTE = 1 << 20
 CONTAINER = 256
@@ -289,6 +289,8 @@ def _burst(
 
     def is_served(number: int) -> bool:
         with closing(nodes[number % len(nodes)].resp()) as client:
+            # The commands take turns, and one may take seconds.
+            client.socket.settimeout(4 * TIMEOUT_SECONDS)
             return not any(isinstance(reply, ErrorReply) for reply in client.pipeline(commands(number)))
 
     with ThreadPoolExecutor(count) as threads:
