@@ -29,6 +29,23 @@ struct BackpressureTests {
         #expect(session.takeOutput() == Array("+PONG\r\n".utf8))
     }
 
+    @Test(
+        "A collection that a session reads from the store itself is reported once, and for that command only")
+    func localReads() throws {
+        let harness = try LoneNode().connect(isDirect: true)
+        harness.command("SADD set \(String(repeating: "m", count: 1_000))")
+
+        #expect(harness.command("COPY set twin") == ":1\r\n")
+        let counts = [harness.session.takeLocallyReadByteCount(), harness.session.takeLocallyReadByteCount()]
+        harness.command("COPY set triplet")
+        harness.command("PING")
+        let laterCount = harness.session.takeLocallyReadByteCount()
+
+        #expect(counts[0] >= 4_000)
+        #expect(counts[1] == 0)
+        #expect(laterCount == 0)
+    }
+
     @Test("Bytes may arrive while a command waits; they are counted and answered afterwards")
     func inputWhileWaiting() {
         var session = session()

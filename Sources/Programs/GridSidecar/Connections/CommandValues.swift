@@ -21,7 +21,7 @@ final class CommandValues {
         if exchange(&commandNumber, with: number) != number {
             (readByteCount, reservedByteCount, lockedReadSizes) = (0, 0, [:])
         }
-        // A transaction carries what the command has made of its reads, also of those that the session answered itself.
+        // A transaction carries what the command has made of its reads, which may be more than those.
         for request in requests {
             if case .transaction = request { reservedByteCount = max(reservedByteCount, request.byteCount) }
         }

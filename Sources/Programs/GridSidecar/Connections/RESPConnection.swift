@@ -501,6 +501,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         awaitedByteCount = requests.reduce(0) { $0 + $1.byteCount }
         hasCommandValues = true
         commandValues.begin(requests, ofCommand: session.commandCount)
+        commandValues.add(byteCount: session.takeLocallyReadByteCount())
         let reading = RequestGroup.Reading(
             part: session.awaitedPart, maximumByteCount: maximumReplyByteCount, values: commandValues)
         RequestGroup.perform(requests, reading, on: plane, of: node, at: now) { [self] answers in

@@ -1,3 +1,4 @@
+import GridCommands
 import GridDeterminism
 import GridDriver
 import GridReplication
@@ -160,11 +161,6 @@ final class RequestGroup: @unchecked Sendable {
 extension CacheRequest {
     fileprivate var keyCount: Int {
         if case .transaction(let transaction, _) = self { transaction.steps.count } else { 1 }
-    }
-
-    /// How many times the answer counts; a command such as `SUNIONSTORE` holds a collection in several forms at once.
-    fileprivate var copyCount: Int {
-        if case .update(let update, _) = self, update.isRead { 4 } else { 1 }
     }
 
     fileprivate var attemptsLocks: Bool {
