@@ -24,10 +24,15 @@ ALLOWANCE = 1.1 * MEMORY_LIMIT + 48
 
 
 def _full_nodes(
-    stage: Stage, count: int = 1, *, has_default_limit: bool = False, copies: int = 2
+    stage: Stage,
+    count: int = 1,
+    *,
+    has_default_limit: bool = False,
+    copies: int = 2,
+    timeouts: Sequence[str] = (),
 ) -> list[Node]:
     """Nodes that believe to be in a container of 256 MiB."""
-    flags = ["--io-threads", "2"] + (
+    flags = ["--io-threads", "2", *timeouts] + (
         [] if has_default_limit else ["--storage-max-memory-mb", str(MEMORY_LIMIT)]
     )
     cluster = stage.cluster(0, copies=copies)
@@ -355,7 +360,10 @@ def _window(commands: Sequence[Command], count: int, start: int) -> list[Command
 
 def many_members(stage: Stage) -> None:
     """16 clients combine two sorted sets of 400,000 members, in containers of 256 MiB."""
-    nodes, count = _full_nodes(stage, 3, has_default_limit=True), min(stage.vary(400_000), 410_000)
+    # Storing such a set takes its primary up to a second of CPU, and the speed of the machine must not decide the case.
+    timeouts = ("--read-timeout", "10s", "--write-timeout", "10s")
+    nodes = _full_nodes(stage, 3, has_default_limit=True, timeouts=timeouts)
+    count = min(stage.vary(400_000), 410_000)
     writer = stage.client(nodes[0])
     pairs: list[int | str] = [part for one in range(count) for part in (one, f"{one:08}")]
     loads: dict[str, Callable[[int], list[Command]]] = {
