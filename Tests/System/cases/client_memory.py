@@ -360,7 +360,7 @@ def _window(commands: Sequence[Command], count: int, start: int) -> list[Command
 
 def many_members(stage: Stage) -> None:
     """16 clients combine two sorted sets of 400,000 members, in containers of 256 MiB."""
-    # Storing such a set takes its primary up to a second of CPU, and the speed of the machine must not decide the case.
+    # Storing such a set takes its primary up to a second of CPU, and several on a busy machine.
     timeouts = ("--read-timeout", "10s", "--write-timeout", "10s")
     nodes = _full_nodes(stage, 3, has_default_limit=True, timeouts=timeouts)
     count = min(stage.vary(400_000), 410_000)
