@@ -33,15 +33,17 @@ struct BackpressureTests {
         "A collection that a session reads from the store itself is reported once, and for that command only")
     func localReads() throws {
         let harness = try LoneNode().connect(isDirect: true)
-        harness.command("SADD set \(String(repeating: "m", count: 1_000))")
+        // A small collection comes with the first answer, which the driver counts.
+        harness.command("SADD set \(String(repeating: "m", count: 20_000))")
+        func take() -> Int { harness.session.localReads.take(ofCommand: harness.session.commandCount) }
 
         #expect(harness.command("COPY set twin") == ":1\r\n")
-        let counts = [harness.session.takeLocallyReadByteCount(), harness.session.takeLocallyReadByteCount()]
+        let counts = [take(), take()]
         harness.command("COPY set triplet")
         harness.command("PING")
-        let laterCount = harness.session.takeLocallyReadByteCount()
+        let laterCount = take()
 
-        #expect(counts[0] >= 4_000)
+        #expect(counts[0] >= 80_000)
         #expect(counts[1] == 0)
         #expect(laterCount == 0)
     }

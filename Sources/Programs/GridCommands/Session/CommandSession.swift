@@ -43,7 +43,7 @@ package struct CommandSession: ~Copyable {
     /// How often the command in progress has found nothing and was blocked.
     private var blockCount = 0
     private var largeReplies: LargeReplyGate
-    private var localReads = LocalReads()
+    package var localReads = LocalReads()
     var call = CallTimer()
     /// The statistics that all clients of this event loop share.
     let tally: CommandTally
@@ -307,9 +307,6 @@ package struct CommandSession: ~Copyable {
         followUp = client.goOn(continuation, after: [answer], isUpdate: requests[0].isUpdate)
         return nil
     }
-
-    /// The memory that the command in progress needs for what it has read without the driver, since the last call.
-    package mutating func takeLocallyReadByteCount() -> Int { localReads.take(ofCommand: commandCount) }
 
     /// Carries out a command's next step; returns what the driver has to do for it, if anything.
     mutating func carryOut(_ outcome: CommandOutcome) -> SessionStep? {

@@ -1,7 +1,7 @@
 package import GridReplication
 
 /// Counts the values that a session reads from the store itself, because its command may hold them while it waits for other members.
-struct LocalReads: Sendable {
+package struct LocalReads: Sendable {
     private var commandNumber: UInt64 = 0
     private var byteCount = 0
 
@@ -11,7 +11,7 @@ struct LocalReads: Sendable {
     }
 
     /// Returns the bytes that were noted for this command since the last call.
-    mutating func take(ofCommand number: UInt64) -> Int {
+    package mutating func take(ofCommand number: UInt64) -> Int {
         defer { byteCount = 0 }
         return number == commandNumber ? byteCount : 0
     }

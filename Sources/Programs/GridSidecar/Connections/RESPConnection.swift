@@ -500,8 +500,9 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         for request in requests { administration.trackedKeys.note(request, at: now) }
         awaitedByteCount = requests.reduce(0) { $0 + $1.byteCount }
         hasCommandValues = true
-        commandValues.begin(requests, ofCommand: session.commandCount)
-        commandValues.add(byteCount: session.takeLocallyReadByteCount())
+        let command = session.commandCount
+        commandValues.begin(requests, ofCommand: command)
+        commandValues.add(byteCount: session.localReads.take(ofCommand: command))
         let reading = RequestGroup.Reading(
             part: session.awaitedPart, maximumByteCount: maximumReplyByteCount, values: commandValues)
         RequestGroup.perform(requests, reading, on: plane, of: node, at: now) { [self] answers in
