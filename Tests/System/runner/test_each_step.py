@@ -48,8 +48,8 @@ class EachStepTests(unittest.TestCase):
         for name in ("faults", "rig", "zones"):
             (topics / name).mkdir(parents=True)
         (topics / "faults/cases.py").write_text("import Tests.System.rig.node")
-        (self.root / ".ci/flags").write_text("true Tests.System.faults")
-        self.add("10-faults", "# inputs: Tests", "# Unlike Tests/System/zones.", ". .ci/flags")
+        (self.root / ".ci/flags.sh").write_text("true Tests.System.faults")
+        self.add("10-faults", "# inputs: Tests", "# Unlike Tests/System/zones.", ". .ci/flags.sh")
         self.results()
 
         (topics / "zones/cases.py").write_text("text")
@@ -63,6 +63,13 @@ class EachStepTests(unittest.TestCase):
         (self.root / "Sources/code").unlink()
 
         self.assertEqual(self.results(), (0, ["passed"]))
+
+    def test_a_step_that_was_stopped_has_not_passed(self) -> None:
+        runner = "$(cut -d ' ' -f 4 /proc/$PPID/stat)"
+        self.add("10-polite", "trap 'exit 0' TERM", "sleep 60 &", f"kill {runner}", "wait")
+        self.add("20-next")
+
+        self.assertEqual(self.results(), (1, ["stopped", "not run"]))
 
     def test_nothing_checks_the_products_of_an_earlier_build(self) -> None:
         self.add("10-build", "# schedule: builds", "exit 1")
