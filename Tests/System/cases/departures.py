@@ -1,12 +1,12 @@
 """Cases of clients that end their connection while the node still has requests of theirs."""
 
 import itertools
-import signal
 import time
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
+from contextlib import AbstractContextManager
 
 from Tests.System.cases.doors import META, PUT, SET, TEXT, Door, Ending, Link, open_doors
+from Tests.System.cases.pause import paused
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.node import Node
 from Tests.System.rig.resp import RESPClient, encode
@@ -34,17 +34,8 @@ def _count_unanswered(door: Door, replies: bytes, count: int) -> int:
     return count - replies.count(door.dialect.success) if door.dialect.success else 0
 
 
-@contextmanager
-def _stalled(doors: Sequence[Door]) -> Iterator[None]:
-    nodes = {door.node for door in doors}
-    for node in nodes:
-        node.process.send_signal(signal.SIGSTOP)
-    time.sleep(0.1)
-    try:
-        yield
-    finally:
-        for node in nodes:
-            node.process.send_signal(signal.SIGCONT)
+def _stalled(doors: Sequence[Door]) -> AbstractContextManager[None]:
+    return paused(*{door.node for door in doors})
 
 
 def send_and_leave(stage: Stage) -> None:

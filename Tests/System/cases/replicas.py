@@ -1,13 +1,12 @@
 """Cases in which owners lack writes: what WAIT reports, and whether repair brings them."""
 
 import json
-import signal
 import time
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from urllib.parse import quote
 
+from Tests.System.cases.pause import paused
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.node import Node, wait_for
@@ -31,15 +30,6 @@ def _owners(cluster: Cluster, key: str) -> list[Node]:
     return [by_name[owner["name"]] for owner in owners]
 
 
-@contextmanager
-def _paused(node: Node) -> Iterator[None]:
-    node.process.send_signal(signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        node.process.send_signal(signal.SIGCONT)
-
-
 def _confirmed(client: RESPClient, key: str, wanted: int, value: bytes = b"v", timeout: int = 5000) -> int:
     client.expect("OK", "SET", key, value)
     return client.number("WAIT", wanted, timeout)
@@ -61,7 +51,7 @@ def large_tag(stage: Stage) -> None:
         # Read at every node, so that all keep them.
         for client in (writer, *readers):
             client.call("MGET", *part)
-    with _paused(survivors[0]):
+    with paused(survivors[0]):
         writer.store(keys, b"new")
         deleted = set(keys[::1000])
         writer.call("DEL", *deleted)
@@ -109,10 +99,10 @@ def wait_with_full_owner(stage: Stage) -> None:
 def wait_with_paused_owner(stage: Stage) -> None:
     """One of two followers is paused; WAIT counts the other one, and both afterwards."""
     cluster = _start(stage, 4, 3)
-    primary, paused, _ = owners = _owners(cluster, "key")
+    primary, follower, _ = owners = _owners(cluster, "key")
     outsider = next(node for node in cluster.nodes if node not in owners)
     clients = [stage.client(primary), stage.client(outsider)]
-    with _paused(paused):
+    with paused(follower):
         counts = [_confirmed(client, "key", wanted, timeout=100) for client in clients for wanted in (1, 2)]
     stage.report(f"during the pause WAIT returned {counts}", holds=counts == [1] * 4)
     cluster.settle()
