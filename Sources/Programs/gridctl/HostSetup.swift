@@ -11,6 +11,14 @@ struct HostSetup {
         let zone: String
     }
 
+    /// Which node answers a read.
+    enum Reads: String {
+        /// The key's primary, so that no read lags.
+        case primary
+        /// The client's node if it is an owner, or else the nearest owner.
+        case local
+    }
+
     /// The randomly generated cluster secret, HTTP token and passwords.
     struct Secrets {
         let (cluster, token, password, adminPassword): (String, String, String, String)
@@ -27,11 +35,14 @@ struct HostSetup {
     let hosts: [Host]
     private let cluster: String
     private let memory: String
+    private let reads: Reads
     private let secrets: Secrets
 
     /// `list` is `HOST[=ZONE],…`.
-    init(hosts list: String, cluster: String, memory: String, secrets: Secrets) throws(CommandProblem) {
-        (self.cluster, self.memory, self.secrets) = (cluster, memory, secrets)
+    init(
+        hosts list: String, cluster: String, memory: String, reads: Reads, secrets: Secrets
+    ) throws(CommandProblem) {
+        (self.cluster, self.memory, self.reads, self.secrets) = (cluster, memory, reads, secrets)
         hosts = try list.split { $0 == "," || $0.isWhitespace }.map(Self.host)
         guard !hosts.isEmpty else {
             throw .misuse("name the hosts, such as 10.0.0.1=a,10.0.0.2=b,10.0.0.3=c")
@@ -94,6 +105,8 @@ struct HostSetup {
             # The same on all nodes, and fixed for the life of the cluster.
             replica_count: 3
             min_initial_members: \(hosts.count / 2 + 1)
+            # Sessions and locks need true. With false, reads stay in the node or its zone, and may lag.
+            read_from_primary: \(reads == .primary)
 
             network:
               bind_addr: "\(any):7946"

@@ -19,6 +19,11 @@ struct InitCommand {
             completedBy: .folder),
         CommandOption("--cluster", "NAME", "The nodes' cluster_name (default: gridcache)."),
         CommandOption("--memory", "SIZE", "Memory limit of each node, such as 4GB (default: 1GB)."),
+        CommandOption(
+            "--reads", "primary|local",
+            "Which node answers a read: the key's primary, which sessions and locks need, or an owner "
+                + "in the client's node or zone, which is faster but may lag (default: primary).",
+            completedBy: .words(["primary", "local"])),
     ]
 
     private let setup: HostSetup
@@ -27,8 +32,11 @@ struct InitCommand {
     init(_ arguments: CommandArguments) throws(CommandProblem) {
         let cluster = arguments["--cluster"] ?? "gridcache"
         directory = arguments["--directory"] ?? cluster
+        guard let reads = HostSetup.Reads(rawValue: arguments["--reads"] ?? "primary") else {
+            throw .misuse("--reads must be primary or local")
+        }
         setup = try HostSetup(
-            hosts: arguments.operand, cluster: cluster, memory: arguments["--memory"] ?? "1GB",
+            hosts: arguments.operand, cluster: cluster, memory: arguments["--memory"] ?? "1GB", reads: reads,
             secrets: HostSetup.Secrets {
                 (0..<4).map { _ in SystemEntropy.seed().paddedHexadecimal }.joined()
             })

@@ -106,6 +106,7 @@ struct CommandTests {
             (["top", "--interval", "0"], "--interval must be an integer from 1 to 3600, not '0'"),
             (["completion", "csh"], "'completion' takes bash, zsh or fish, not 'csh'"),
             (["pki"], "'pki' must be followed by init, issue or show, not ''"),
+            (["init", "a", "--reads", "zone"], "--reads must be primary or local"),
             (["pki", "init", "--directory", "d"], "--cluster is required"),
             (["pki", "init", "--directory"], "--directory requires a value"),
             (

@@ -6,7 +6,9 @@ import Testing
 @Suite("The files of new hosts")
 struct HostSetupTests {
     private func setup(_ hosts: String, cluster: String = "shop") throws -> HostSetup {
-        try HostSetup(hosts: hosts, cluster: cluster, memory: "1GB", secrets: HostSetup.Secrets { "planted" })
+        try HostSetup(
+            hosts: hosts, cluster: cluster, memory: "1GB", reads: .primary,
+            secrets: HostSetup.Secrets { "planted" })
     }
 
     @Test("Seeds come from all zones, a majority is awaited, and only digests of passwords reach a host")

@@ -1,17 +1,24 @@
 """The steps of "A cluster on hosts" in the manual."""
 
 import shutil
-from contextlib import closing
+from contextlib import ExitStack, closing
 from functools import partial
 from http import HTTPStatus
 
 from Tests.System.deployment.clients import KEYS, Client, await_health, doctor, http_status
 from Tests.System.deployment.machines import Site, require
+from Tests.System.deployment.sessions import require_fresh_reads
 from Tests.System.rig.node import wait_for
 
 
 def is_ready(ip: str) -> bool:
     return http_status((ip, 7980), "/readyz") == HTTPStatus.OK
+
+
+def local_reads(site: Site) -> None:
+    site.run(site.binaries / "gridctl", "init", "a", "--reads", "local")
+    settings = (site.folder / "gridcache/hosts/a/gridcached.yaml").read_text()
+    require("\nread_from_primary: false\n" in settings, f"--reads local gave {settings}")
 
 
 def three_hosts(site: Site) -> None:
@@ -44,6 +51,11 @@ def three_hosts(site: Site) -> None:
         require(
             master in [[machine.ip.encode(), b"6379"] for machine in machines], f"the master is {master!r}"
         )
+    with ExitStack() as stack:
+        pool = [stack.enter_context(closing(Client((machine.ip, 6379)))) for machine in machines]
+        for client in pool:
+            client.log_in(password)
+        require_fresh_reads(pool)
     with closing(Client((machines[2].ip, 6379))) as client:
         client.log_in(password)
         client.write_keys()
