@@ -9,7 +9,14 @@ from Tests.System.rig import program
 from Tests.System.rig.network import Sandbox
 from Tests.System.rig.resp import CheckError
 
-CASES = (hosts.three_hosts, chart.acceptance, chart.default_by_ipv4, chart.fullest_by_ipv6)
+CASES = (
+    hosts.three_hosts,
+    hosts.local_reads,
+    chart.acceptance,
+    chart.choice_of_reads,
+    chart.default_by_ipv4,
+    chart.fullest_by_ipv6,
+)
 
 
 def check() -> list[str]:

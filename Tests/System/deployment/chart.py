@@ -2,7 +2,7 @@
 
 import json
 import ssl
-from contextlib import closing
+from contextlib import ExitStack, closing
 from http import HTTPStatus
 from pathlib import Path
 from typing import TypeAlias
@@ -11,6 +11,7 @@ from Tests.System.deployment.api_server import APIServer
 from Tests.System.deployment.clients import Client, await_health, http_status
 from Tests.System.deployment.machines import Site, require
 from Tests.System.deployment.pods import ZONES, StatefulSet, secret_files
+from Tests.System.deployment.sessions import require_fresh_reads
 from Tests.System.rig.network import tool
 
 Values: TypeAlias = dict[str, object]
@@ -53,6 +54,24 @@ MISTAKES: list[tuple[Values, str]] = [
     ({"auth": {"enabled": False}}, "networkPolicy.enabled"),
     ({"tls": {"verifyClients": True}}, "tls.existingSecret"),
     ({"snapshots": {"url": "s3://a", "existingClaim": "b"}}, "not both"),
+    ({"reads": "zone"}, "reads"),
+    ({"reads": "local", "settings": {"read_from_primary": True}}, "not both"),
+]
+# Values, and whether the nodes then read from the primary.
+READS: list[tuple[Values, bool]] = [
+    ({}, True),
+    # As after `helm upgrade --reuse-values` from a chart without that value.
+    ({"reads": None}, True),
+    ({"reads": "local"}, False),
+    ({"reads": "primary", "settings": {"near_cache_size": 1000}}, True),
+    ({"settings": {"read_from_primary": False}}, False),
+    ({"settings": {"read_from_primary": True, "near_cache_size": 1000}}, True),
+    ({"settings": {"near_cache_size": 0, "write_concern": "quorum"}}, True),
+    ({"settings": {"near_cache_size": 1000}}, False),
+    ({"settings": {"hot_cache_size": "1000"}}, False),
+    ({"settings": {"resp": {"replica_addr": "0.0.0.0:6380"}}}, False),
+    ({"settings": {"resp.replica_addr": "0.0.0.0:6380"}}, False),
+    ({"settings": {"write_concern": "local"}}, False),
 ]
 
 
@@ -73,8 +92,15 @@ def acceptance(site: Site) -> None:
         require(result.returncode != 0 and words in result.stderr, f"{values} gave: {result.stderr}")
 
 
+def choice_of_reads(site: Site) -> None:
+    for values, expected in READS:
+        settings = helm(site, values, "template", "--show-only=templates/configmap.yaml")
+        require(("read_from_primary: true" in settings) == expected, f"{values} gave: {settings}")
+
+
 def default_by_ipv4(site: Site) -> None:
-    install_and_roll(site, APIServer(site), {}, None)
+    """The rollout also takes the nodes from local reads to the default."""
+    install_and_roll(site, APIServer(site), {}, None, before={"reads": "local"})
 
 
 def fullest_by_ipv6(site: Site) -> None:
@@ -93,7 +119,7 @@ def fullest_by_ipv6(site: Site) -> None:
     )
     context = ssl.create_default_context(cafile=site.folder / "tls.crt")
     context.load_cert_chain(site.folder / "tls.crt", site.folder / "tls.key")
-    nodes = install_and_roll(site, api, FULLEST, context)
+    nodes = install_and_roll(site, api, FULLEST, context, before=FULLEST)
 
     pod = nodes.pods[0]
     with closing(Client((pod.machine.ip, 26379), (context, f"{pod.name}.{nodes.domain}"))) as sentinel:
@@ -120,9 +146,9 @@ def fullest_by_ipv6(site: Site) -> None:
 
 
 def install_and_roll(
-    site: Site, api: APIServer, values: Values, context: ssl.SSLContext | None
+    site: Site, api: APIServer, values: Values, context: ssl.SSLContext | None, before: Values
 ) -> StatefulSet:
-    helm(site, values, "install", RELEASE)
+    helm(site, before, "install", RELEASE)
     secret = secret_files(api, RELEASE)
     (site.folder / "token").write_text(secret["token"])
     nodes = StatefulSet(site, api, RELEASE, is_ipv6="ipv6" in values)
@@ -148,4 +174,6 @@ def install_and_roll(
             "the zone is not the pod's",
         )
     await_health(site, nodes.pods[0].machine.ip, site.folder / "token", len(nodes.pods))
+    with ExitStack() as stack:
+        require_fresh_reads([stack.enter_context(connect(ordinal)) for ordinal in range(len(nodes.pods))])
     return nodes

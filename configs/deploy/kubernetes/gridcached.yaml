@@ -81,6 +81,7 @@ data:
     network:
       bind_addr: 0.0.0.0:7946
       secret_file: /etc/gridcached-secret/secret
+    read_from_primary: true
     replica_count: 3
     resp:
       bind_addr: 0.0.0.0:6379
@@ -147,7 +148,7 @@ spec:
         app.kubernetes.io/instance: gridcached
         app.kubernetes.io/name: gridcache
       annotations:
-        checksum/settings: b6ed8c8fbda0e7ad96422638ac9f2f84dbe80a32a399d6296328cee6395fc87b
+        checksum/settings: 0b20ab0c7d7d95ab4d39ae985dbb13ce7085715f7d99afbee6e47e1a9a986de0
         config.linkerd.io/opaque-ports: 6379,26379
         config.linkerd.io/skip-inbound-ports: "7946"
         config.linkerd.io/skip-outbound-ports: "7946"

@@ -15,6 +15,12 @@ cpu: 1
 replicaCount: 3
 clusterName: ""
 
+# Which node answers a read:
+#   primary  The key's primary, so no read lags. Sessions, locks and connection pools need this.
+#   local    An owner in the client's node or zone. This is faster, but a read may miss a write through another node.
+# The default is primary, unless settings has a near cache, resp.replica_addr or the write concern local.
+reads: ""
+
 # Set this if the pods' first address is IPv6.
 ipv6: false
 

@@ -17,6 +17,25 @@
 {{- add 60 (div (include "gridcache.mebibytes" .) 32) -}}
 {{- end }}
 
+{{/*
+"primary" or "local"; empty if settings.read_from_primary decides. The default yields to the settings that reads from
+the primary would defeat. 'helm upgrade --reuse-values' from 0.4.0 has no key reads.
+*/}}
+{{- define "gridcache.reads" -}}
+{{- $settings := .Values.settings -}}
+{{- $nearCacheSize := get $settings "near_cache_size" | default (get $settings "hot_cache_size") | default 0 | toString -}}
+{{- $replicaAddress := get $settings "resp.replica_addr" | default (dig "replica_addr" "" (get $settings "resp" | default dict)) -}}
+{{- if hasKey $settings "read_from_primary" -}}
+{{- if .Values.reads }}{{ fail "set reads or settings.read_from_primary, not both" }}{{ end -}}
+{{- else if .Values.reads -}}
+{{- .Values.reads -}}
+{{- else if or (ne $nearCacheSize "0") $replicaAddress (eq (get $settings "write_concern" | toString | lower) "local") -}}
+local
+{{- else -}}
+primary
+{{- end -}}
+{{- end }}
+
 {{/* What the chart derives for the configuration file. */}}
 {{- define "gridcache.derivedSettings" -}}
 {{- $any := ternary "[::]" "0.0.0.0" .Values.ipv6 -}}
@@ -24,6 +43,9 @@ cluster_name: {{ .Values.clusterName | default (include "gridcache.name" .) | qu
 replica_count: {{ .Values.replicaCount }}
 # A pod that cannot join stays unready, which stops a rollout.
 min_initial_members: {{ min 2 .Values.replicas }}
+{{- if eq (include "gridcache.reads" .) "primary" }}
+read_from_primary: true
+{{- end }}
 {{- $cpu := toString .Values.cpu }}
 io_threads: {{ max 2 (divf (trimSuffix "m" $cpu) (ternary 1000 1 (hasSuffix "m" $cpu)) | ceil | int) }}
 max_leave_time: {{ include "gridcache.leaveMinutes" . }}m
