@@ -2,6 +2,7 @@ import Glibc
 import GridConfiguration
 import GridDocument
 import GridIdentity
+import GridNode
 import GridYAML
 import Testing
 
@@ -92,6 +93,7 @@ struct ExampleFileTests {
         #expect(ports == [[7946, 6379, 7980], [7947, 6380, 7981], [7948, 6381, 7982]])
         #expect(nodes.allSatisfy { $0.node.seedAddresses == nodes.map(\.node.address) })
         #expect(nodes.allSatisfy { $0.node.clusterName == nodes[0].node.clusterName })
+        #expect(nodes.allSatisfy { $0.member.readsFromPrimary })
         #expect(nodes.allSatisfy { $0.network.hasCertificate == (folder != "three-nodes") })
     }
 
@@ -116,6 +118,7 @@ struct ExampleFileTests {
         #expect(configuration.warnings.isEmpty)
         #expect(configuration.http.drainDelay == .seconds(drainSeconds))
         #expect(configuration.node.minimumInitialMemberCount == 2)
+        #expect(configuration.member.readsFromPrimary)
     }
 
     @Test("The settings for systemd load with the variable of the unit")
@@ -125,6 +128,7 @@ struct ExampleFileTests {
         sources.environment = [("GRIDCACHE_NETWORK_SECRET_FILE", "/etc/gridcached/secret")]
 
         #expect(try sources.configuration().warnings.isEmpty)
+        #expect(try sources.configuration().member.readsFromPrimary)
     }
 
     @Test("Every variable of the compose file is a setting")
@@ -136,6 +140,7 @@ struct ExampleFileTests {
 
         #expect(used.count > 10)
         #expect(used.allSatisfy(names.contains))
+        #expect(text.contains(#"GRIDCACHE_READ_FROM_PRIMARY: "true""#))
     }
 
     /// The regular files below a folder, with paths from there.
