@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from contextlib import AbstractContextManager
 
 from Tests.System.cases.doors import META, PUT, SET, TEXT, Door, Ending, Link, open_doors
-from Tests.System.cases.pause import paused
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.node import Node
+from Tests.System.rig.pause import paused
 from Tests.System.rig.resp import RESPClient, encode
 
 _NUMBERS = itertools.count()

@@ -6,10 +6,10 @@ from collections import Counter
 from collections.abc import Sequence
 from urllib.parse import quote
 
-from Tests.System.cases.pause import paused
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.node import Node, wait_for
+from Tests.System.rig.pause import paused
 from Tests.System.rig.resp import Reply, RESPClient
 
 CONVERGENCE_SECONDS = 60
