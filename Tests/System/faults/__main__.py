@@ -24,6 +24,7 @@ def parse_options() -> argparse.Namespace:
     add("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
     add("--transport", choices=[*TRANSPORTS, "both"])
     add("--memory", choices=[*MEMORIES, "both"])
+    add("--reads", choices=["primary", "local"], default="local", help="with primary, no read may lag")
     add("--one-variant", action="store_true", help="run each case once; four seeds cover all combinations")
     add("--runs", type=program.positive, default=1, help="of each, with consecutive seeds (default: 1)")
     add("--seed", type=int, default=1, help="varies sizes and timings; 1 gives those stated below (default)")
@@ -43,7 +44,7 @@ def variants(case: Case, options: argparse.Namespace, seed: int) -> list[Variant
         pairs = list(zip(transports, memories[::-1] if turn % 2 else memories, strict=True))
     if options.one_variant and pairs:
         pairs = [pairs[turn // 2 % len(pairs)]]
-    return [Variant(*pair, seed) for pair in pairs]
+    return [Variant(*pair, seed, options.reads == "primary") for pair in pairs]
 
 
 def run(sandbox: Sandbox, case: Case, variant: Variant, options: argparse.Namespace) -> str | None:
@@ -56,12 +57,12 @@ def run(sandbox: Sandbox, case: Case, variant: Variant, options: argparse.Namesp
             trial.findings.append(f"{type(failure).__name__}: {failure}")
         if options.logs:
             trial.save(options.logs / f"{case.name}-{variant.transport}-{variant.memory}-{variant.seed}")
-    title = f"{case.name} {variant.transport} {variant.memory} seed {variant.seed}"
+    title = f"{case.name} {variant.transport} {variant.memory} seed {variant.seed}, {options.reads} reads"
     verdict = "FAIL" if trial.findings else "pass"
     summary = f"{verdict} {title} ({time.monotonic() - began:.0f} s): {'; '.join(trial.figures)}"
     print(summary, *trial.findings, sep="\n    ", flush=True)
     arguments = f"{case.name} --transport {variant.transport} --memory {variant.memory} --seed {variant.seed}"
-    return arguments if trial.findings else None
+    return f"{arguments} --reads {options.reads}" if trial.findings else None
 
 
 def check() -> list[str]:

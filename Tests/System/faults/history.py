@@ -66,6 +66,8 @@ class History:
     changes: list[Change] = field(default_factory=list)
     reads: list[Read] = field(default_factory=list)
     failures: list[Failure] = field(default_factory=list)
+    # A read may miss a change that was acknowledged so long before it.
+    lag_seconds: float = LAG_SECONDS
     # Any key may be missing.
     evicts: bool = False
     # Between these two times a read may be stale or miss.
@@ -99,7 +101,7 @@ class History:
             return Anomaly.INVENTED
         if self.fault_began < read.end and read.start < self.converged:
             return None
-        due = [c for c in changes if self._is_safe(c) and c.end < read.start - LAG_SECONDS]
+        due = [c for c in changes if self._is_safe(c) and c.end < read.start - self.lag_seconds]
         latest = max(due, key=self._earliest_stamp, default=None)
         if latest is None or any(source.end >= self._earliest_stamp(latest) for source in sources):
             return None

@@ -54,6 +54,10 @@ class HistoryTests(unittest.TestCase):
         self.assertIsNone(verdict(History(OVERWRITTEN), "a", start=20.2))
         self.assertEqual(verdict(History(OVERWRITTEN), "a", start=23), Anomaly.OLDER)
 
+    def test_a_read_from_the_primary_may_not_lag(self) -> None:
+        self.assertIsNone(verdict(History(OVERWRITTEN, lag_seconds=0), "a", start=20.05))
+        self.assertEqual(verdict(History(OVERWRITTEN, lag_seconds=0), "a", start=20.2), Anomaly.OLDER)
+
     def test_eviction_excuses_only_a_miss(self) -> None:
         self.assertIsNone(verdict(History(OVERWRITTEN, evicts=True), None))
         self.assertEqual(verdict(History(OVERWRITTEN, evicts=True), "a"), Anomaly.OLDER)

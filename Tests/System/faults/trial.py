@@ -36,6 +36,7 @@ class Variant:
     transport: str
     memory: str
     seed: int
+    reads_from_primary: bool = False
 
 
 class Trial:
@@ -47,7 +48,9 @@ class Trial:
     def __init__(self, sandbox: Sandbox, binaries: Path, variant: Variant) -> None:
         self.binaries, self.variant = binaries, variant
         self.dice = random.Random(variant.seed)
-        self.history = History(evicts=variant.memory == "full")
+        self.history = History(
+            lag_seconds=0 if variant.reads_from_primary else LAG_SECONDS, evicts=variant.memory == "full"
+        )
         self.client = Recorder(self.history, random.Random(self.dice.random()))
         self.network = sandbox.network(NAMES)
         self.figures: list[str] = []
@@ -91,6 +94,7 @@ class Trial:
             file.write_text(secrets.token_hex(32))
         # The ports for clients are not on loopback, and ask for no password.
         common = ["--insecure", "--network-type", self.variant.transport, "--network-secret-file", str(file)]
+        common += ["--read-from-primary", str(self.variant.reads_from_primary).lower()]
         memory = SMALL_MEMORY if self.history.evicts else ()
         self.clusters.append(self._stack.enter_context(Cluster(copies, [*common, *memory, *flags])))
         return self.clusters[-1]
