@@ -1,6 +1,5 @@
 """Cases of clients that would make a node buffer more than its process may hold."""
 
-import signal
 import socket
 import time
 from collections.abc import Callable, Sequence
@@ -14,6 +13,7 @@ from Tests.System.cases.doors import PUT, SET, TEXT, Link
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.container import container
 from Tests.System.rig.node import Node, wait_for
+from Tests.System.rig.pause import paused
 from Tests.System.rig.resp import TIMEOUT_SECONDS, Command, ErrorReply, Reply, RESPClient, encode
 
 MEBIBYTE = 1 << 20
@@ -441,9 +441,8 @@ def large_values_beside_slow_member(stage: Stage) -> None:
         for _ in range(1_000):
             if loading.done():
                 break
-            slow.process.send_signal(signal.SIGSTOP)
-            time.sleep(0.2)
-            slow.process.send_signal(signal.SIGCONT)
+            with paused(slow):
+                time.sleep(0.2)
             time.sleep(0.1)
         loading.result()
     _report_peak(stage, "all nodes", [*nodes, slow], CONTAINER)

@@ -1,7 +1,6 @@
 """Cases of more work than the nodes can do at once, and of small questions about large values."""
 
 import random
-import signal
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -11,6 +10,7 @@ from Tests.System.cases.stage import Stage
 from Tests.System.cases.traffic import Traffic
 from Tests.System.rig.meter import sent_bytes
 from Tests.System.rig.node import Node
+from Tests.System.rig.pause import paused
 from Tests.System.rig.resp import Command, ErrorReply, Reply, RESPClient, encode
 
 MEBIBYTE = 1 << 20
@@ -139,9 +139,8 @@ def bits_after_stall(stage: Stage) -> None:
         before = sent_bytes(cluster.nodes[0].process.pid)
         with Traffic(cluster.nodes * 4, _read_bit, stage.dice, pause=0.02) as traffic:
             for node in cluster.nodes:
-                node.process.send_signal(signal.SIGSTOP)
-                time.sleep(0.2)
-                node.process.send_signal(signal.SIGCONT)
+                with paused(node):
+                    time.sleep(0.2)
                 time.sleep(1)
         sent = sent_bytes(cluster.nodes[0].process.pid) - before
         stage.report(f"{level}: {traffic}", holds=not traffic.failures)

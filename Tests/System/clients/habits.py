@@ -1,6 +1,5 @@
 """Checks on four nodes with two copies what Redis clients rely on beyond single commands."""
 
-import signal
 import socket
 import stat
 import tempfile
@@ -10,6 +9,7 @@ from pathlib import Path
 from Tests.System.rig import program
 from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.node import ANY_PORT, LOOPBACK, Node, wait_for
+from Tests.System.rig.pause import pause
 from Tests.System.rig.resp import CheckError, ErrorReply, Reply, RESPClient, encode
 
 KEYS = [f"key:{number}" for number in range(200)]
@@ -76,7 +76,7 @@ def check_cluster_mode(binaries: Path) -> None:
         require("DBSIZE after a flush", [client.call("DBSIZE") for client in clients], [0] * 4)
 
         for node in cluster.nodes[2:]:
-            node.process.send_signal(signal.SIGSTOP)
+            pause(node)
         began = time.monotonic()
         clients[0].call("CLUSTER", "INFO")
         require("an answer within the read timeout", time.monotonic() - began < QUIET_SECONDS, True)

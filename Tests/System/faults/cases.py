@@ -1,7 +1,6 @@
 """The cases of the fault suite. Five nodes and three copies, unless a case says otherwise."""
 
 import re
-import signal
 import time
 from collections.abc import Callable, Sequence
 from contextlib import closing
@@ -11,6 +10,7 @@ from http import HTTPStatus
 from Tests.System.faults.load import Mixture
 from Tests.System.faults.recorder import BALLAST
 from Tests.System.faults.trial import NAMES, Trial
+from Tests.System.rig import pause as pausing
 from Tests.System.rig.node import Node, wait_for
 from Tests.System.rig.resp import encode
 from Tests.System.rig.wall_clock import CACHE_SECONDS, WallClock
@@ -122,7 +122,7 @@ def pause_and_forget(trial: Trial) -> None:
     waiting.expect("PONG", "PING")
     time.sleep(1)
     trial.begin_fault()
-    paused.process.send_signal(signal.SIGSTOP)
+    pausing.pause(paused)
     _await_members(others, len(others))
     _insist(trial, lambda keys: trial.client.delete(others[0], keys), deleted)
     _insist(trial, lambda keys: trial.client.write(others[1], keys), overwritten)
@@ -135,7 +135,7 @@ def pause_and_forget(trial: Trial) -> None:
     edited = deleted[:200] + overwritten[:200]
     with closing(waiting):
         waiting.socket.sendall(b"".join(encode(("EXPIRE", key, 3600)) for key in edited))
-        paused.process.send_signal(signal.SIGCONT)
+        pausing.resume(paused)
         for _ in edited:
             waiting.read()
     trial.finish()
@@ -331,9 +331,8 @@ def pause(trial: Trial) -> None:
     trial.run_load()
     trial.begin_fault()
     for node, seconds in zip(trial.pick(2)[0], (1, 7), strict=True):
-        node.process.send_signal(signal.SIGSTOP)
-        time.sleep(trial.vary(seconds))
-        node.process.send_signal(signal.SIGCONT)
+        with pausing.paused(node):
+            time.sleep(trial.vary(seconds))
         time.sleep(1)
     trial.finish()
 

@@ -1,6 +1,5 @@
 """Imports from another GridCache cluster, as for a change of replica_count."""
 
-import signal
 import time
 
 from Tests.System.migration import samples
@@ -10,6 +9,7 @@ from Tests.System.migration.servers import Server
 from Tests.System.migration.stage import LIVE_SLACK_MILLISECONDS, Stage, require
 from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
 from Tests.System.rig.node import wait_for
+from Tests.System.rig.pause import pause, resume
 from Tests.System.rig.resp import ErrorReply, Reply
 
 TAGGED = [f"tagged:{n}" for n in range(60)]
@@ -89,12 +89,12 @@ def check_absent_members(stage: Stage) -> str:
 def import_with_pause(stage: Stage, cluster: Cluster, status: int) -> None:
     """A member is declared dead before the first page of keys, and is back before the import ends."""
     entry, paused = cluster.nodes[0], cluster.nodes[2]
-    steps = [(b"INFO gridcache", signal.SIGSTOP, 2), (b"SELECT 15", signal.SIGCONT, 3)]
+    steps = [(b"INFO gridcache", pause, 2), (b"SELECT 15", resume, 3)]
 
     def interfere(command: list[bytes], reply: Reply) -> Reply:
         if steps and b" ".join(command) == steps[0][0]:
-            _, number, alive = steps.pop(0)
-            paused.process.send_signal(number)
+            _, act, alive = steps.pop(0)
+            act(paused)
             wait_for(f"{alive} live members", lambda: f"live_members:{alive}" in info())
         return reply
 

@@ -1,6 +1,5 @@
 """Machines that sleep: their processes stop, and a preloaded library holds their clocks still."""
 
-import signal
 import struct
 import time
 from collections.abc import Sequence
@@ -9,6 +8,7 @@ from pathlib import Path
 
 from Tests.System.rig.network import run_tool, tool
 from Tests.System.rig.node import Host, Node
+from Tests.System.rig.pause import pause, resume
 
 # The file has the nanoseconds that CLOCK_MONOTONIC has missed, and those that CLOCK_BOOTTIME has.
 _LIBRARY = """
@@ -52,9 +52,7 @@ class Machine:
         return replace(host, launcher=(*host.launcher, *launcher))
 
     def suspend(self, node: Node) -> None:
-        node.process.send_signal(signal.SIGSTOP)
-        # The signal takes a moment, and the clock must not go back behind the last reading.
-        time.sleep(0.1)
+        pause(node)
         self._stopped_at = time.monotonic_ns()
 
     def wake(self, node: Node, *, by_hypervisor: bool) -> None:
@@ -62,4 +60,4 @@ class Machine:
         missed = time.monotonic_ns() - self._stopped_at
         with self._file.open("r+b") as file:
             file.write(struct.pack("qq", missed, missed if by_hypervisor else 0))
-        node.process.send_signal(signal.SIGCONT)
+        resume(node)

@@ -1,6 +1,5 @@
 """The references and a cluster, all fresh, with the faults and the invariants of the nodes."""
 
-import signal
 import tempfile
 import threading
 import time
@@ -16,6 +15,7 @@ from Tests.System.rig import wall_clock
 from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.network import tool
 from Tests.System.rig.node import Host, Node
+from Tests.System.rig.pause import pause, resume
 
 MEBIBYTE = 1 << 20
 MEMORY_LIMIT_MEBIBYTES = 64
@@ -78,7 +78,7 @@ class Testbed(ExitStack):
             self._step_clock(fault[1], 0)
         else:
             node, is_over = self.cluster.nodes[fault[1]], threading.Event()
-            self._stop(node)
+            pause(node)
             thread = threading.Thread(target=self._hold, args=(node, fault[0], is_over))
             thread.start()
             try:
@@ -91,7 +91,7 @@ class Testbed(ExitStack):
     def before_stall_ends(self, number: int) -> Iterator[None]:
         """The node is paused throughout the block, and for long after it."""
         node = self.cluster.nodes[number]
-        self._stop(node)
+        pause(node)
         yield
         self._hold(node, Fault.STALL, threading.Event())
 
@@ -124,25 +124,14 @@ class Testbed(ExitStack):
 
         self.patience.wait("answers arrive", f"the step of n{number}'s clock", has_stepped)
 
-    def _stop(self, node: Node) -> None:
-        def has_stopped() -> bool:
-            threads = Path(f"/proc/{node.process.pid}/task").glob("*/stat")
-            try:
-                return all(thread.read_text().rsplit(")", 1)[1].split()[0] == "T" for thread in threads)
-            except (FileNotFoundError, ProcessLookupError):
-                return False
-
-        node.process.send_signal(signal.SIGSTOP)
-        self.patience.wait("nodes alive", f"{node.name} to stop", has_stopped)
-
     @staticmethod
     def _hold(node: Node, fault: Fault, is_over: threading.Event) -> None:
         """Lets a stopped node go on."""
         for _ in range(MAXIMUM_SLOW_CYCLES if fault is Fault.SLOW else 0):
             time.sleep(SLOW_CYCLE_SECONDS[0])
-            node.process.send_signal(signal.SIGCONT)
+            resume(node)
             if is_over.wait(SLOW_CYCLE_SECONDS[1]):
                 return
-            node.process.send_signal(signal.SIGSTOP)
+            pause(node)
         time.sleep(PAUSE_SECONDS.get(fault, 0))
-        node.process.send_signal(signal.SIGCONT)
+        resume(node)
