@@ -119,14 +119,15 @@ CASES = {
     )
 }
 # These limit a latency, which other work on the machine would raise.
-ONLY_BY_NAME = ("many-fields-expire",)
+LATENCY_CASES = ("many-fields-expire",)
 
 
 def parse_options() -> argparse.Namespace:
     parser = program.bare_parser(__doc__)
     parser.epilog = "cases:\n" + "\n".join(f"  {name:<26} {case.__doc__}" for name, case in CASES.items())
     add = parser.add_argument
-    add("cases", nargs="*", metavar="CASE", help=f"default: all but {', '.join(ONLY_BY_NAME)}")
+    add("cases", nargs="*", metavar="CASE", help="default: all but those of --latency")
+    add("--latency", action="store_true", help=f"default to {', '.join(LATENCY_CASES)}, for an idle machine")
     add("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
     add("--runs", type=program.positive, default=1, help="of each, with consecutive seeds (default: 1)")
     add("--seed", type=int, default=1, help="varies sizes and choices; 1 gives those stated below (default)")
@@ -142,7 +143,7 @@ def check() -> list[str]:
     options = parse_options()
     sandbox, failed = Sandbox(), []
     for seed in range(options.seed, options.seed + options.runs):
-        for name in options.cases or [name for name in CASES if name not in ONLY_BY_NAME]:
+        for name in options.cases or [name for name in CASES if (name in LATENCY_CASES) == options.latency]:
             print(title := f"{name} --seed {seed}", flush=True)
             began, stage = time.monotonic(), Stage(sandbox, options, seed)
             try:
