@@ -57,6 +57,20 @@ class EachStepTests(unittest.TestCase):
         (topics / "rig/node.py").write_text("text")
         self.assertEqual(self.results(), (0, ["passed"]))
 
+    def test_a_step_reads_the_scripts_that_it_calls_by_a_relative_path(self) -> None:
+        scripts = self.root / ".ci"
+        (scripts / "node").write_text('sh "$(dirname "$0")/program"')
+        (scripts / "program").write_text("cd .ci && sh ./innermost")
+        for name in ("innermost", "unused"):
+            (scripts / name).write_text("true")
+        self.add("10-node", "# inputs: Sources", 'here=$(dirname "$0")', 'sh "$here"/../node')
+        self.results()
+
+        (scripts / "unused").write_text("true again")
+        self.assertEqual(self.results(), (0, ["passed before"]))
+        (scripts / "innermost").write_text("true again")
+        self.assertEqual(self.results(), (0, ["passed"]))
+
     def test_a_pass_is_not_kept_if_the_inputs_changed_meanwhile(self) -> None:
         self.add("10-slow", "echo text >Sources/code")
         self.results()
