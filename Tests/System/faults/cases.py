@@ -86,6 +86,29 @@ def clock_steps_back(trial: Trial) -> None:
     _follow_clock(trial, node, seconds, CLOCK_CORRECTION_SECONDS + CACHE_SECONDS)
 
 
+def clock_steps_ahead(trial: Trial) -> None:
+    """The clock of a member steps ahead by an hour; no read fails, and no write after 5 s."""
+    clock = WallClock(trial.folder)
+    trial.start(len(NAMES) - 1)
+    node = trial.join(NAMES[-1], clock.install(trial.network.host(NAMES[-1])))
+    trial.cluster.settle()
+    trial.run_load()
+    sessions = trial.keys("session", 20)
+    with closing(node.resp()) as client:
+        client.perform([("SET", key, "value", "EX", 600) for key in sessions])
+        trial.begin_fault()
+        clock.set_offset(3600)
+        time.sleep(CLOCK_CORRECTION_SECONDS)
+        replies = client.pipeline(("GET", key) for key in sessions)
+    trial.require(all(reply is None for reply in replies), f"keys that it takes for expired gave {replies}")
+    trial.finish()
+    trial.limit_failures(CLOCK_CORRECTION_SECONDS)
+    failed_reads = [
+        failure for failure in trial.history.failures if failure.message.startswith(("GET", "MGET"))
+    ]
+    trial.require(not failed_reads, f"{len(failed_reads)} reads failed, such as {failed_reads[:1]}")
+
+
 def _follow_clock(trial: Trial, slow: Node, seconds: float, grace: float) -> None:
     began = trial.history.fault_began
     trial.history.slow_clock = (began, began + grace, seconds)
@@ -391,4 +414,5 @@ CASES = (
     Case(packet_loss),
     Case(rolling_restart),
     Case(resident_memory, memories=["room"]),
+    Case(clock_steps_ahead, memories=["room"]),
 )

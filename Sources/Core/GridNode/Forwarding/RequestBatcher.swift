@@ -26,7 +26,8 @@ struct RequestBatcher: ~Copyable {
         /// Which component looks after each request once the batch is overdue; empty before.
         var fates: [Fate] = []
         var request = PeerRequest.Key(rawValue: 0)
-        var attempt = RequestForwarder.Dispatch(stamp: .zero, deadline: .zero, deadlineAt: .zero)
+        var attempt = RequestForwarder.Dispatch(
+            stamp: .zero, deadline: .zero, deadlineAt: .zero, wall: WallTime(milliseconds: 0))
 
         var address: NodeAddress { ownership.addresses[Int(node)] }
     }
@@ -200,7 +201,7 @@ struct RequestBatcher: ~Copyable {
         guard let request else { return false }
         pending.request = request
         pending.attempt = RequestForwarder.Dispatch(
-            stamp: stamp, deadline: deadline, deadlineAt: now.instant + allowance)
+            stamp: stamp, deadline: deadline, deadlineAt: now.instant + allowance, wall: now.wall)
         if let zone = rpc.zone(at: address) {
             let writeCount = pending.batch.items.count(where: \.request.isUpdate)
             zone.count(readCount: pending.batch.items.count - writeCount, writeCount: writeCount)
@@ -247,7 +248,7 @@ struct RequestBatcher: ~Copyable {
         _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) throws(WireError) {
-        var replies = RequestBatchReplies(replica: replica, askedAt: pending.attempt.stamp.wall)
+        var replies = RequestBatchReplies(replica: replica, askedAt: pending.attempt.askedAt)
         let (items, keys, fields) = (
             pending.batch.items, pending.batch.keys, pending.batch.fields
         )

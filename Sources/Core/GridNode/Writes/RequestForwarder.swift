@@ -63,6 +63,11 @@ struct RequestForwarder: ~Copyable {
         let deadline: HybridTimestamp
         /// When the clocks have passed the deadline.
         let deadlineAt: Instant
+        /// The wall clock's reading, which is later than the stamp after a jump that the ``SteadyWallClock`` ignores.
+        let wall: WallTime
+
+        /// An entry that had expired by this time did not expire in transit.
+        var askedAt: WallTime { max(stamp.wall, wall) }
     }
 
     enum Attempt: Sendable {
@@ -257,7 +262,7 @@ struct RequestForwarder: ~Copyable {
             let key = forwarded.operation.key
             if let form, !forwarded.options.watches,
                 AnswerAdoption(replica: replica).isOvertaken(
-                    form, ofKey: key.span, askedAt: sent.dispatch.stamp.wall,
+                    form, ofKey: key.span, askedAt: sent.dispatch.askedAt,
                     awaitsFences: now.instant < forwarded.beganAt + configuration.failoverTimeout,
                     at: now.wall)
             {
@@ -462,7 +467,8 @@ struct RequestForwarder: ~Copyable {
             Sent(
                 forwarded: forwarded, ownership: ownership, node: choice.node, request: request,
                 dispatch: Dispatch(
-                    stamp: stamp, deadline: options.deadline, deadlineAt: now.instant + allowance),
+                    stamp: stamp, deadline: options.deadline, deadlineAt: now.instant + allowance,
+                    wall: now.wall),
                 dialect: dialect))
         return nil
     }

@@ -148,10 +148,8 @@ struct WriteCoordinator: ~Copyable {
             step = .answer(forwarded, .decided(.failed(refusal)))
         } else if replica.ownership.ordering.ownerCount == 0 || replica.ownership.localIndex == nil {
             step = .answer(forwarded, .notPrimary)
-        } else if sent.operation.isPlainRead,
-            now.wall > sent.options.deadline.wall + configuration.readTimeout
+        } else if sent.operation.isPlainRead, isGivenUp(readWithDeadline: sent.options.deadline, at: now.wall)
         {
-            // The sender has given the read up. If this node's clock is wrong instead, the retry's deadline follows that clock.
             step = .answer(forwarded, .again)
         } else {
             step = .route(forwarded)
@@ -429,6 +427,15 @@ struct WriteCoordinator: ~Copyable {
     }
 
     // MARK: Admission
+
+    /// Whether the sender of a read no longer waits for the answer.
+    ///
+    /// If this node's stamps are ahead instead, the deadline of the retry follows them. It cannot follow a jump of the wall clock
+    /// that the stamps ignore, so the wall clock alone does not decide.
+    private func isGivenUp(readWithDeadline deadline: HybridTimestamp, at wall: WallTime) -> Bool {
+        let end = deadline.wall + configuration.readTimeout
+        return wall > end && replica.clock.stamp(at: wall).wall > end
+    }
 
     /// Throws unless keys and values are within their limits, and a transaction either runs here or fits into one message.
     private func check(_ operation: KeyOperation, under ownership: Ownership) throws(OperationFailure) {
