@@ -232,6 +232,17 @@ struct CombinationTests {
         #expect(configuration.warnings.isEmpty)
     }
 
+    @Test("A near cache with reads from the primary is a warning")
+    func idleNearCache() throws {
+        let configuration = try ConfigurationSources("--near-cache-size", "10", "--read-from-primary", "true")
+            .configuration()
+
+        #expect(
+            configuration.warnings.map(\.description) == [
+                "--near-cache-size: near_cache_size (10) has no effect with read_from_primary (true, --read-from-primary)"
+            ])
+    }
+
     @Test("A seed on another machine and a loopback address are a warning")
     func unreachableNode() throws {
         let configuration = try ConfigurationSources("--seed-addrs", "127.0.0.1:1,10.0.0.2:7946")

@@ -21,6 +21,7 @@ struct CombinationChecks {
         checkExposure()
         checkHTTP3()
         checkSnapshots()
+        checkNearCache()
         runShared()
     }
 
@@ -264,6 +265,13 @@ struct CombinationChecks {
                 "\($0[0]) is not shorter than \($0[1]), so writes would fail before they are sent"
             }
         }
+    }
+
+    private mutating func checkNearCache() {
+        guard configuration.member.readsFromPrimary, configuration.member.nearCache.capacity > 0 else {
+            return
+        }
+        warn("near_cache_size", "read_from_primary") { "\($0[0]) has no effect with \($0[1])" }
     }
 
     // MARK: Storage
