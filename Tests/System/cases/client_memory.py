@@ -348,6 +348,9 @@ def compressible_values(stage: Stage) -> None:
         is_refused = isinstance(reply, ErrorReply) and client.count_present(keys) == count
         stage.report(f"a transaction of {name}: {reply!s:.100}", holds=is_refused)
         _report_peak(stage, f"a transaction of {name}", nodes, CONTAINER)
+    reply = client.pipeline([("MULTI",), *(("GET", key) for key in keys), ("INCR", "runs"), ("EXEC",)])[-1]
+    is_told = isinstance(reply, list) and reply[-1] == 1 and isinstance(reply[-2], bytes | ErrorReply)
+    stage.report(f"many GET and a change: {reply[-1] if isinstance(reply, list) else reply!r}", holds=is_told)
     reply = client.pipeline([("MULTI",), *(("GETDEL", key) for key in keys), ("EXEC",)])[-1]
     is_told = isinstance(reply, ErrorReply) and "may have been applied" in reply.message
     stage.report(f"many GETDEL: {reply!s:.150}", holds=is_told and client.count_present(keys) == 0)

@@ -40,6 +40,7 @@ final class RequestGroup: @unchecked Sendable {
     private var isBeginning = false
     private var pendingKeyCount = 0
     private var valueByteCount = 0
+    private lazy var makesChanges = requests.contains(where: \.isUpdate)
 
     private init(
         _ requests: [CacheRequest], _ reading: Reading, on plane: PlaneDriver, of node: NodeDriver,
@@ -149,12 +150,22 @@ final class RequestGroup: @unchecked Sendable {
         // The parts of a locked transaction must all run. Their values may each be too small to be postponed, so they are dropped here.
         let isDropped =
             valueByteCount > maximumLockedByteCount && requests[index].usesLocks && answer.valueByteCount > 0
-        let answer = isDropped ? refusal(valueByteCount) : answer
+        let answer = isDropped ? withoutValues(answer, to: requests[index]) : answer
         valueByteCount += answer.valueByteCount
         reading.values.add(byteCount: answer.valueByteCount * requests[index].copyCount)
         if let size = answer.postponedSize { reading.values.expect(size, ofLockedReads: requests[index].key) }
         answers[index] = answer
         answeredCount += 1
+    }
+
+    /// A transaction that has made changes must say so, and so only its reads fail, as they do at a single primary.
+    private func withoutValues(_ answer: CacheAnswer, to request: CacheRequest) -> CacheAnswer {
+        let refusal = refusal(valueByteCount)
+        guard makesChanges, case .transaction(let transaction, _) = request,
+            case .decided(let results?) = answer,
+            !zip(transaction.steps, results).contains(where: { $0.isUpdate && $1.valueByteCount > 0 })
+        else { return refusal }
+        return .decided(results.map { $0.valueByteCount > 0 ? refusal : $0 })
     }
 }
 
