@@ -66,7 +66,7 @@ public final class GridCache: Sendable {
         loadExecutor = host.makeDedicatedExecutor(named: "grid-loads")
         changeFeed = ChangeFeed(of: host.replica)
         host.observeMembers { [eventFeed] in eventFeed.publish($0) }
-        host.observeChannels { [subscriptions] in subscriptions.deliver($0) }
+        host.observeChannels(subscriptions.observer)
     }
 
     deinit {

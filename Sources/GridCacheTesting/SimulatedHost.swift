@@ -125,9 +125,7 @@ final class SimulatedHost: NodeHost {
         }
     }
 
-    func observeChannels(_ observer: @escaping @Sendable (ChannelMessage) -> Void) {
-        world.use { $0.observeChannels(ofLife: life, of: member, observer) }
-    }
+    func observeChannels(_ observer: MessageInbox.Observer) { replica.inbox.add(observer) }
 
     func schedule(after delay: Duration, _ body: @escaping @Sendable () -> Void) -> @Sendable () -> Void {
         world.schedule(after: delay, body)

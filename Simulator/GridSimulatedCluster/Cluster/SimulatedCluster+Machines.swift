@@ -178,8 +178,7 @@ extension SimulatedCluster {
         where observer?.take(completed, from: life, plane: number) != true && !box.calls.take(completed) {
             finish(completed)
         }
-        for message in effects.messages {
-            for observer in life.channelObservers { observer(message) }
+        for message in life.messages?.take() ?? [] {
             for observer in messageObservers { observer(message, life) }
         }
         if let dissenter = effects.dissenter {

@@ -35,6 +35,7 @@ extension SimulatedCluster {
             random: SeededRandom(seed: seeds.next()), placements: placements)
         life.startedAt = now
         member.life = life
+        if !messageObservers.isEmpty { life.messages = ReceivedMessages(at: life.replica) }
         // Whoever knew the former process may not know of this one yet.
         if member.lifeCount > 1 { disturb([member], until: now) }
         invariants.began(life)

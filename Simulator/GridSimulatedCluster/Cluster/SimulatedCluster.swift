@@ -53,7 +53,13 @@ package final class SimulatedCluster {
     /// The keys that such code has changed.
     var changedKeys = OrderedKeyMap<Bool>()
     /// Called within the event in which a process gets a message to a channel.
-    package var messageObservers: [(ChannelMessage, MemberLife) -> Void] = []
+    package var messageObservers: [(ChannelMessage, MemberLife) -> Void] = [] {
+        didSet {
+            for life in members.compactMap(\.life) where life.messages == nil {
+                life.messages = ReceivedMessages(at: life.replica)
+            }
+        }
+    }
 
     /// Nothing runs until the members are started.
     package init(_ layout: ClusterLayout, seed: UInt64, traceSink: ((TraceEvent) -> Void)? = nil) {

@@ -107,16 +107,14 @@ extension SimulatedCluster {
         life(number, of: member)?.memberObservers.append(observer)
     }
 
-    /// The same for the messages that it publishes or receives.
-    package func observeChannels(
-        ofLife number: Int, of member: Int, _ observer: @escaping @Sendable (ChannelMessage) -> Void
-    ) {
-        life(number, of: member)?.channelObservers.append(observer)
-    }
-
     package func publish(_ message: ChannelMessage, life number: Int, of member: Int) {
         guard let life = askedLife(number, of: member) else { return }
-        drivePlane(0, of: life) { $0.publish(message, at: $1, into: &$2) }
+        publish(message, at: life)
+    }
+
+    package func publish(_ message: ChannelMessage, at life: MemberLife) {
+        _ = life.replica.publications.append(message, for: .everybody, isPaced: false)
+        drivePlane(0, of: life) { $0.takePublications(at: $1, into: &$2) }
     }
 
     /// How the given life of a member sees the cluster; `nil` when it is over.

@@ -106,7 +106,8 @@ package final class MemberLife {
     package var hasMetOthers = false
     /// Code outside of the simulation that wants to know what the process sees.
     var memberObservers: [@Sendable (MemberChange) -> Void] = []
-    var channelObservers: [@Sendable (ChannelMessage) -> Void] = []
+    /// Set while the simulation has observers of messages.
+    var messages: ReceivedMessages?
 
     init(
         member: Int, number: Int, configuration: NodeConfiguration, planeCount: Int,

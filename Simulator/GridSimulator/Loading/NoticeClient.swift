@@ -95,9 +95,7 @@ final class NoticeClient {
         guard let life = chance.runningLife(in: world), life.replica.servesUsers else { return }
         let message = ChannelMessage(channel: key, content: Array("\(changeCount)".utf8))
         published = (change, message.content)
-        world.cluster.drivePlane(number % life.planes.count, of: life) {
-            $0.publish(message, at: $1, into: &$2)
-        }
+        world.cluster.publish(message, at: life)
     }
 
     private func receive(_ message: ChannelMessage, at life: MemberLife, in world: World) {

@@ -75,6 +75,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let fieldExpiry = Capabilities(rawValue: 536_870_912)
     /// Requirements of transactions that end when a field of a watched hash expires.
     package static let watchDeadlines = Capabilities(rawValue: 1_073_741_824)
+    /// Published messages and client reports in batches that are confirmed, and reports that say whether they are complete.
+    package static let messageBatches = Capabilities(rawValue: 2_147_483_648)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -83,6 +85,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
         .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
-        .watchDeadlines,
+        .watchDeadlines, .messageBatches,
     ]
 }

@@ -1,6 +1,6 @@
 import GridCollections
 package import GridDeterminism
-package import GridIdentity
+import GridIdentity
 package import GridLink
 import GridPlacement
 package import GridReplication
@@ -144,6 +144,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             case .withdraw(let link):
                 if rpc.links.withdrawMessages(on: link) { failRequests(on: link, wereSent: false, at: now) }
             case .visibility: barrier.reachedDeadline(over: &rpc, at: now)
+            case .messages: barrier.messages.reachedDeadline(over: &rpc, at: now)
             case nil: sender.flushNext(over: &rpc, at: now)
             }
         }
@@ -440,7 +441,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         let id = ClusterQueryID(rawValue: nextNumber)
         nextNumber += 1
         do throws(OperationFailure) {
-            // A visibility query must not fail: publishers and shutdown wait on it. Each caller has only one at a time.
+            // A visibility query must not fail: locks and shutdown wait on it. Each caller has only one at a time.
             if clusterQuery != .visibility { try queries.checkCapacity(for: clusterQuery) }
             switch clusterQuery {
             case .flush(let space): fences.begin(id, of: space, over: &rpc, at: now)
@@ -452,7 +453,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
             case .changes(let question): try changes.begin(id, question, &barrier, over: &rpc, at: now)
             case .visibility:
                 let answer = CompletedQuery(clusterQuery: id, result: .success(ClusterQueryResults()))
-                barrier.hold(.answer(answer), over: &rpc, at: now)
+                barrier.hold([.answer(answer)], over: &rpc, at: now)
+            case .member(let member, .clientReport(let report))
+            where barrier.messages.send(report, to: member, answering: id, over: &rpc, at: now):
+                break
             case .list, .count, .draw, .share, .member, .syncStatus, .snapshots, .delivery:
                 queries.begin(id, clusterQuery, over: &rpc, at: now)
             }
@@ -463,29 +467,16 @@ package struct DataPlane: ~Copyable, LinkOwner {
         return id
     }
 
-    /// Gives a message to every member, this one included, or only to `receiver`, once the writes before it are visible.
+    /// Takes the messages of the node's ``PublicationQueue``, and sends them once the writes before them are visible.
     ///
-    /// While too many messages wait, a message is dropped unless its sender `canWait`.
-    ///
-    /// - Returns: whether such a sender should now wait for a ``GridReplication/ClusterQuery/visibility``.
-    @discardableResult
-    package mutating func publish(
-        _ message: ChannelMessage, to receiver: NodeID? = nil, canWait: Bool = false, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) -> Bool {
+    /// - Precondition: this is the first plane, since the messages of a node have one order.
+    package mutating func takePublications(at now: Moment, into effects: inout DataPlaneEffects) {
+        precondition(rpc.plane == 0, "plane \(rpc.plane) takes the node's messages")
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
-        if canWait || !barrier.isFull {
-            barrier.hold(.message(message, receiver: receiver), over: &rpc, at: now)
-        } else {
-            rpc.statistics.droppedNoticeCount += 1
-        }
+        barrier.hold(replica.publications.take().map(Notice.message), over: &rpc, at: now)
         rpc.flush()
-        return barrier.heldByteCount >= VisibilityBarrier.congestionByteCount
     }
-
-    /// Whether messages or answers wait until the writes before them are visible.
-    package var holdsNotices: Bool { barrier.heldByteCount > 0 }
 
     /// The error for a new operation if too many are under way.
     private var overload: OperationFailure? {
@@ -603,8 +594,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case DataKind.compare: try responder.serveQuestions(message, &reader, over: rpc, at: now)
         case DataKind.discard: try responder.serveDiscards(message, &reader, over: rpc)
         case DataKind.request: try responder.serveRequests(message, &reader, over: &rpc)
-        case DataKind.publish, DataKind.publishToShard:
-            rpc.effects.messages.append(try reader.readChannelMessage(isSharded: kind != DataKind.publish))
+        case DataKind.messages, DataKind.publish, DataKind.publishToShard:
+            try MessageReceiver(replica: replica, configuration: configuration)
+                .serve(message, &reader, over: &rpc, at: now)
         case DataKind.trace: traces.announce(header.request, on: link, try reader.readTraceContext())
         case _ where DataKind.isAnswer(kind): try receiveAnswer(message, &reader, at: now)
         default: rpc.decline(kind: kind, header, on: link, at: now)
@@ -661,7 +653,13 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .changes(let query, let node) where kind == DataKind.changesAnswer:
             try changes.receive(&reader, from: node, for: query, &barrier, over: &rpc, at: now)
         case .visibility(let node) where kind == DataKind.drainAnswer:
-            barrier.receive(try reader.readUInt64(), from: node, over: &rpc, at: now)
+            barrier.receive(try reader.readDrainAnswer(), from: node, over: &rpc, at: now)
+        case .messages(let member) where kind == DataKind.messageReceipt:
+            barrier.messages.receive(
+                try MessageReceipt.read(from: &reader), from: member, over: &rpc, at: now)
+        case .indirectMessages(let link, let asked) where kind == DataKind.messageReceipt:
+            MessageReceiver.answer(
+                asked, on: link, with: try MessageReceipt.read(from: &reader), over: &rpc, at: now)
         case .invalidations(let outbox, let number) where kind == DataKind.recallAnswer:
             outbox.acknowledgeInvalidations(upTo: number)
         case .barrier(let wait, let node) where kind == DataKind.barrierAnswer:
@@ -683,7 +681,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .comparison(let outbox) where kind == DataKind.discardAnswer:
             sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .requestBatch, .read, .boundedRead, .watermark, .flush, .barrier, .clusterQuery, .batch,
-            .indirectBatch, .sharedPoll,
+            .indirectBatch, .sharedPoll, .messages, .indirectMessages,
             .comparison, .invalidation, .fences, .changes, .removalHorizon, .visibility, .invalidations:
             return
         }
@@ -714,6 +712,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .fences(let peer): fenceExchange.fail(peer)
         case .changes(let query, let node): changes.fail(node, for: query, &barrier, over: &rpc, at: now)
         case .visibility(let node): barrier.receive(nil, from: node, over: &rpc, at: now)
+        case .messages(let member): barrier.messages.receive(nil, from: member, over: &rpc, at: now)
+        case .indirectMessages(let link, let asked):
+            MessageReceiver.answer(asked, on: link, with: .unreachable, over: &rpc, at: now)
         case .invalidations(let outbox, _): outbox.acknowledgeInvalidations(upTo: nil)
         case .barrier(let wait, let node):
             queries.receive(nil, from: node, at: wait, over: &rpc, at: now)
@@ -761,6 +762,10 @@ extension PeerRequest {
         case changes(ChangeQueries.Key, node: UInt16)
         case barrier(DeliveryBarrier.Key, node: UInt16)
         case visibility(node: UInt16)
+        /// A batch of messages for a member, sent to it or to one that passes it on.
+        case messages(NodeID)
+        /// The messages of another member, passed on for it; the answer goes back on its connection.
+        case indirectMessages(LinkID, request: UInt64)
         /// A request to acknowledge the invalidations up to the message with this number.
         case invalidations(Outbox, number: UInt64)
         /// A batch for the owner behind an outbox, sent to it or to a member that passes it on.

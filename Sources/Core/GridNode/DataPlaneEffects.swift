@@ -42,8 +42,6 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
     /// The users' operations that have been answered.
     package var completed: [CompletedOperation] = []
     package var completedQueries: [CompletedQuery] = []
-    /// The messages that other members have published, for this node's subscribers.
-    package var messages: [ChannelMessage] = []
     /// The requests of peers that belong to a client's trace.
     package var traced: [TracedRequest] = []
     /// The outboxes that have something to send; their flushers must be told.
@@ -73,7 +71,6 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
         if !links.isEmpty { links.removeAll(keepingCapacity: true) }
         if !completed.isEmpty { completed.removeAll(keepingCapacity: true) }
         if !completedQueries.isEmpty { completedQueries.removeAll(keepingCapacity: true) }
-        if !messages.isEmpty { messages.removeAll(keepingCapacity: true) }
         if !traced.isEmpty { traced.removeAll(keepingCapacity: true) }
         if !wokenOutboxes.isEmpty { wokenOutboxes.removeAll(keepingCapacity: true) }
         if !wokenWaiters.isEmpty { wokenWaiters.removeAll(keepingCapacity: true) }

@@ -4,8 +4,6 @@ package struct DataPlaneStatistics: Hashable, Sendable {
     package var receivedMessageCount: UInt64 = 0
     /// Messages of kinds that are not known here.
     package var skippedMessageCount: UInt64 = 0
-    /// Channel messages that were dropped because too many waited for the writes before them.
-    package var droppedNoticeCount: UInt64 = 0
     /// Operations that needed other nodes.
     package var remoteOperationCount: UInt64 = 0
     /// Operations that ended with an error.

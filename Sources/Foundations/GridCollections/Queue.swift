@@ -15,3 +15,5 @@ package struct Queue<Element> {
         return first
     }
 }
+
+extension Queue: Sendable where Element: Sendable {}

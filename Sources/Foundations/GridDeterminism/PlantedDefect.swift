@@ -56,6 +56,8 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case silentGap = "silent-gap"
     /// Messages and change events do not wait for the writes before them.
     case earlyNotice = "early-notice"
+    /// A member delivers the messages of a batch again when that arrives twice.
+    case repeatedMessage = "repeated-message"
     /// A join of two collections keeps only the newer one.
     case newerSideOnly = "newer-side-only"
     /// Every change of a large collection sends all of it.

@@ -1,4 +1,5 @@
 private import GridCollections
+internal import GridNode
 internal import GridReplication
 
 /// A message that a member or a Redis client has published.
@@ -46,6 +47,12 @@ final class ChannelSubscriptions: Sendable {
             continuation.finish()
         }
         return stream
+    }
+
+    var observer: MessageInbox.Observer {
+        MessageInbox.Observer(
+            hasSubscribers: { [self] in state.withLock { !$0.subscribers.isEmpty } },
+            deliver: { [self] in deliver($0.message) })
     }
 
     func deliver(_ message: ChannelMessage) {

@@ -54,7 +54,7 @@ package protocol NodeHost: AnyObject, Sendable {
     func publish(_ message: ChannelMessage)
 
     /// Calls `observer` with every published message from now on; it must not use the host.
-    func observeChannels(_ observer: @escaping @Sendable (ChannelMessage) -> Void)
+    func observeChannels(_ observer: MessageInbox.Observer)
 
     /// Calls `body` after `delay`, also when the node has stopped by then; it must not use the host.
     ///

@@ -133,7 +133,9 @@ package final class RESPServer: ClientPort {
         let reports = PeerReports()
         let facilities = ClientFacilities(
             users: users, replica: node.replica, clock: MicrosecondClock { SystemClock().wallInMicroseconds },
-            receiverCount: { [channels] in channels.receiverCount(of: $0) + reports.receiverCount(of: $0) })
+            receiverCount: { [channels] in
+                channels.countReceivers(of: $0).count + reports.countReceivers(of: $0).count
+            })
         facilities.hostScripts(configuration.session)
         node.replica.clients.maximumAnswerByteCount = configuration.session.maximumReplyByteCount
         let administration = Administration(
@@ -152,7 +154,10 @@ package final class RESPServer: ClientPort {
         if configuration.session.isCluster { administration.directory.start() }
         beginReporting(for: administration)
         administration.observeKeys()
-        node.observeChannels { [channels] message in channels.deliver(message) }
+        node.observeChannels(
+            MessageInbox.Observer(
+                hasSubscribers: { [channels] in !channels.isEmpty },
+                deliver: { [channels] in channels.deliver($0.message, countedAt: $0.reportNumber) }))
         let loop = node.loops[0]
         let isTaken = loop.submit { [self] in
             do throws(SocketError) {

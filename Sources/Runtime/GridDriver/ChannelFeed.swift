@@ -1,4 +1,5 @@
 import GridCollections
+import GridNode
 import GridReplication
 
 /// Passes published messages to the observers that serve this node's subscribers; callable from any thread.
@@ -18,17 +19,14 @@ final class ChannelFeed: Sendable {
     }
 
     private let identities = Locked(Identities())
-    private let observers = Locked<[@Sendable (ChannelMessage) -> Void]>([])
+    private let observers = Locked<[MessageInbox.Observer]>([])
 
-    func observe(_ observer: @escaping @Sendable (ChannelMessage) -> Void) {
-        observers.withLock { $0.append(observer) }
-    }
+    var hasSubscribers: Bool { observers.withLock { $0 }.contains { $0.hasSubscribers() } }
 
-    func pass(_ messages: [ChannelMessage]) {
-        let observers = observers.withLock { $0 }
-        for message in messages {
-            if let identity = message.identity, !identities.withLock({ $0.insert(identity) }) { continue }
-            for observer in observers { observer(message) }
-        }
+    func add(_ observer: MessageInbox.Observer) { observers.withLock { $0.append(observer) } }
+
+    func pass(_ numbered: NumberedMessage) {
+        if let identity = numbered.message.identity, !identities.withLock({ $0.insert(identity) }) { return }
+        for observer in observers.withLock({ $0 }) { observer.deliver(numbered) }
     }
 }

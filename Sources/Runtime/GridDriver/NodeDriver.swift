@@ -68,6 +68,10 @@ package final class NodeDriver: Sendable {
             clock: HybridLogicalClock(maximumOffset: configuration.maximumClockOffset),
             nearCache: configuration.node.nearCache,
             readsFromPrimary: configuration.node.readsFromPrimary)
+        replica.inbox.add(
+            MessageInbox.Observer(
+                hasSubscribers: { [channels] in channels.hasSubscribers },
+                deliver: { [channels] in channels.pass($0) }))
         loops = EventLoopGroup(count: configuration.loopCount, name: "grid")
         let memoryLimit = replica.store.memoryLimitInBytes
         bufferBudget = BufferBudget(memoryLimitInBytes: memoryLimit)
@@ -116,7 +120,7 @@ package final class NodeDriver: Sendable {
             throw error
         }
         let (replica, configuration, control, listener) = (replica, configuration, control, listener)
-        let (channels, upkeep) = (channels, upkeep)
+        let upkeep = upkeep
         for (number, plane) in planes.enumerated() {
             plane.loop.submit {
                 let machine = DataPlane(
@@ -125,7 +129,7 @@ package final class NodeDriver: Sendable {
                 let timeout = configuration.node.dataPlane.link.connectTimeout
                 let transport = control.makeTransport(on: plane.loop, connectTimeout: timeout)
                 plane.start(
-                    machine, over: transport, channels: channels, upkeep: upkeep,
+                    machine, over: transport, upkeep: upkeep,
                     onTraced: { control.observer(.traced($0)) },
                     onWoken: { control.wake($0, and: $1) }, onDissent: { control.compareView(with: $0) })
             }
@@ -164,12 +168,13 @@ package final class NodeDriver: Sendable {
         if !isTaken { completion(.failed(.shuttingDown)) }
     }
 
-    /// Runs a cluster-wide query on the next loop in turn, and calls `completion` there.
+    /// Runs a cluster-wide query on one of the loops, and calls `completion` there.
     package func perform(
         _ clusterQuery: ClusterQuery,
         _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
     ) {
-        let plane = nextPlane()
+        // The first plane keeps the notices of the node in one order, and serves them all with the same rounds.
+        let plane = clusterQuery.isAnsweredByNotice ? planes[0] : nextPlane()
         let isTaken = plane.loop.submit { plane.perform(clusterQuery, completion) }
         if !isTaken { completion(.failure(.shuttingDown)) }
     }
@@ -253,15 +258,22 @@ package final class NodeDriver: Sendable {
         control.observeOverview(observer)
     }
 
-    /// Registers `observer` for all future channel messages from any member; it may be called on any loop.
-    package func observeChannels(_ observer: @escaping @Sendable (ChannelMessage) -> Void) {
-        channels.observe(observer)
-    }
+    /// Registers `observer` for all future channel messages from any member.
+    package func observeChannels(_ observer: MessageInbox.Observer) { channels.add(observer) }
 
     /// Delivers a message to the observers on all members, at most once and after the writes that preceded it.
-    package func publish(_ message: ChannelMessage) {
-        // Always the same plane, which keeps the messages in order.
-        planes[0].loop.submit { [plane = planes[0]] in plane.publish(message) }
+    package func publish(_ message: ChannelMessage) { _ = publish(message, for: .everybody, isPaced: false) }
+
+    /// The same for some members; returns the number of the message, or `nil` if the `PublicationQueue` has dropped it.
+    package func publish(_ message: ChannelMessage, for recipients: Recipients, isPaced: Bool) -> UInt64? {
+        let place = replica.publications.append(message, for: recipients, isPaced: isPaced)
+        if place?.wakesPlane == true { planes[0].post { $0.takePublications(at: $1, into: &$2) } }
+        return place?.number
+    }
+
+    /// Has the sweep for expired entries call `mayContinue` before each step, and pause while that returns `false`.
+    package func paceSweep(by mayContinue: @escaping @Sendable () -> Bool) {
+        upkeep.paceSweep(by: mayContinue)
     }
 
     /// Waits until the node knows what it owns, and has seen its initial members.
@@ -299,9 +311,21 @@ package final class NodeDriver: Sendable {
         let isRunning = life.withLock { if case .running = $0 { true } else { false } }
         guard isRunning, case .handOff(let extraTime) = await snapshots?.close() ?? .handOff(extraTime: .zero)
         else { return }
-        for plane in planes { await plane.sendHeldMessages() }
+        await deliverMessages(within: timeout)
         await control.leave(timeout: timeout + extraTime, limit: limit + extraTime, isRestart: isRestart)
+        // Clients were served, and could publish, until the end of the handoff.
+        await deliverMessages(within: configuration.node.dataPlane.writeTimeout)
         await snapshots?.noteDeparture()
+    }
+
+    /// Returns when the messages that were published so far have been delivered, or after `timeout`.
+    private func deliverMessages(within timeout: Duration) async {
+        let (publications, clock) = (replica.publications, SystemClock())
+        let (number, end) = (publications.lastNumber, clock.monotonic + timeout)
+        while !publications.hasSent(through: number), clock.monotonic < end {
+            // A task of its own, because a node often leaves in one that is cancelled.
+            await Task { try? await Task.sleep(for: .milliseconds(1)) }.value
+        }
     }
 
     /// Stops all loops.
@@ -316,6 +340,7 @@ package final class NodeDriver: Sendable {
             return false
         }
         control.readiness.close()
+        replica.publications.close()
         snapshots?.stop()
         replica.refuseRequests()
         replica.resign()
@@ -328,6 +353,16 @@ package final class NodeDriver: Sendable {
         upkeep.loop.stop()
         loops.stop()
         snapshotWorkers?.stop()
+    }
+}
+
+extension ClusterQuery {
+    fileprivate var isAnsweredByNotice: Bool {
+        switch self {
+        case .visibility, .changes: true
+        case .list, .count, .draw, .share, .member, .syncStatus, .snapshots, .delivery, .flush, .invalidate:
+            false
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 private import GridCollections
 import GridDeterminism
-package import GridIdentity
+import GridIdentity
 package import GridNode
 package import GridReplication
 package import GridRuntime
@@ -54,8 +54,7 @@ package final class PlaneDriver: @unchecked Sendable {
 
     /// Starts the data plane; call it on the loop's thread.
     func start(
-        _ plane: consuming DataPlane, over transport: LinkTransport, channels: ChannelFeed,
-        upkeep: UpkeepDriver,
+        _ plane: consuming DataPlane, over transport: LinkTransport, upkeep: UpkeepDriver,
         onTraced: @escaping (TracedRequest) -> Void, onWoken: @escaping ([Outbox], [LockWaiter]) -> Void,
         onDissent: @escaping (NodeAddress) -> Void
     ) {
@@ -76,7 +75,6 @@ package final class PlaneDriver: @unchecked Sendable {
                     with: exchange(&effects.completed[index].answer, with: .missing))
             }
             for request in effects.traced { onTraced(request) }
-            if !effects.messages.isEmpty { channels.pass(effects.messages) }
             for completed in effects.completedQueries {
                 waitingForQueries.removeValue(forKey: completed.clusterQuery)?.completion(completed.result)
             }
@@ -221,34 +219,6 @@ package final class PlaneDriver: @unchecked Sendable {
             waitingForQueries[plane.begin(clusterQuery, at: now, into: &effects)] = (
                 clusterQuery.isUpdate, completion
             )
-        }
-    }
-
-    /// Delivers a message to all members including this one, or only to `receiver`, at most once and after the preceding writes.
-    package func publish(_ message: ChannelMessage, to receiver: NodeID? = nil) {
-        driver?.run { plane, now, effects in _ = plane.publish(message, to: receiver, at: now, into: &effects)
-        }
-    }
-
-    /// Publishes messages with backpressure: `completion` is called on this thread as soon as the caller may publish more.
-    package func publish(_ messages: [ChannelMessage], _ completion: @escaping () -> Void) {
-        var isCongested = false
-        driver?.run { plane, now, effects in
-            for message in messages {
-                isCongested = plane.publish(message, canWait: true, at: now, into: &effects)
-            }
-        }
-        if isCongested { perform(.visibility) { _ in completion() } } else { completion() }
-    }
-
-    /// Returns when the messages that were published so far have been sent; from any thread.
-    func sendHeldMessages() async {
-        await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
-            let isSubmitted = loop.submit { [self] in
-                guard driver?.inspect({ $0.holdsNotices }) == true else { return continuation.resume() }
-                perform(.visibility) { _ in continuation.resume() }
-            }
-            if !isSubmitted { continuation.resume() }
         }
     }
 

@@ -30,6 +30,7 @@ final class UpkeepDriver: @unchecked Sendable {
     private var timer: LoopTimer?
     private var sweepDueAt = Instant.zero
     private var isSweeping = false
+    private var maySweep: () -> Bool = { true }
 
     init(of replica: Replica, planes: [PlaneDriver]) {
         self.replica = replica
@@ -47,6 +48,11 @@ final class UpkeepDriver: @unchecked Sendable {
         }
     }
 
+    /// Pauses the sweep while `mayContinue`, which runs on this loop, returns `false`; from any thread.
+    func paceSweep(by mayContinue: @escaping @Sendable () -> Bool) {
+        loop.submit { [self] in maySweep = mayContinue }
+    }
+
     /// Advances the wall time that the sweep uses; from any thread.
     func advance(to time: WallTime) { wall.withLock { $0 = time } }
 
@@ -60,10 +66,11 @@ final class UpkeepDriver: @unchecked Sendable {
         let (clock, start) = (SystemClock(), loop.now)
         if !isSweeping, sweepDueAt <= start { (isSweeping, sweepDueAt) = (true, start + Self.sweepInterval) }
         let end = start + (isSweeping && sweepDueAt <= start ? Self.overdueTurn : Self.turn)
-        var (hasJobs, now) = (true, start)
-        while hasJobs || isSweeping, now < end {
+        var (hasJobs, isHeld, now) = (true, false, start)
+        while hasJobs || isSweeping && !isHeld, now < end {
             if hasJobs { hasJobs = stepJob() }
-            if isSweeping {
+            isHeld = isSweeping && !maySweep()
+            if isSweeping, !isHeld {
                 let moment = Moment(instant: now, wall: wall.withLock { $0 })
                 isSweeping = !replica.continueSweep(budget: Self.sweepBudget, at: moment).didCompleteRound
             }

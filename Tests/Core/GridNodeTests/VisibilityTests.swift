@@ -10,26 +10,6 @@ import Testing
 
 @Suite("Data planes: a read after a notice")
 struct VisibilityTests {
-    /// The messages that each member has got, with the times.
-    private final class Subscribers {
-        var messages: [Int: [(content: String, at: Instant)]] = [:]
-
-        init(in cluster: PlaneCluster) {
-            for (index, station) in cluster.wire.stations.enumerated() {
-                let perform = station.onEffects
-                station.onEffects = { [self, unowned cluster] effects in
-                    for message in effects.messages {
-                        let content = String(decoding: message.content.prefix(8), as: UTF8.self)
-                        messages[index, default: []].append((content, cluster.wire.now))
-                    }
-                    perform?(effects)
-                }
-            }
-        }
-
-        func contents(at member: Int) -> [String] { messages[member, default: []].map(\.content) }
-    }
-
     /// Four members with a batch window of a minute, in which the second write of a key waits.
     private func lazyCluster(nearCacheCapacity: Int = 0, limits: Outbox.Limits = Outbox.Limits())
         -> (PlaneCluster, key: [UInt8])
@@ -42,23 +22,6 @@ struct VisibilityTests {
         return (cluster, key)
     }
 
-    @discardableResult
-    private func publish(_ content: String, at member: Int, in cluster: PlaneCluster) -> Bool {
-        let message = ChannelMessage(channel: bytes("changed"), content: bytes(content))
-        return cluster.wire.run(member) { $0.publish(message, at: $1, into: &$2) }
-    }
-
-    /// Lets time pass in steps of a millisecond until `isDone`; returns how many.
-    @discardableResult
-    private func wait(in cluster: PlaneCluster, until isDone: () -> Bool) -> Int {
-        var milliseconds = 0
-        while milliseconds < 20_000, !isDone() {
-            cluster.wire.advance(by: .milliseconds(1))
-            milliseconds += 1
-        }
-        return milliseconds
-    }
-
     @Test(
         "A message follows a write that any member has made, without waiting for the batch window",
         arguments: 0..<4)
@@ -68,9 +31,9 @@ struct VisibilityTests {
         _ = cluster.write("new", key, at: 0)
         #expect(cluster.read(key, at: 1) == "old")
 
-        publish("a", at: publisher, in: cluster)
+        cluster.publish("a", at: publisher)
 
-        #expect(wait(in: cluster) { !subscribers.messages.isEmpty } <= 3)
+        #expect(cluster.wait { !subscribers.messages.isEmpty } <= 3)
         #expect((0..<4).map { cluster.read(key, at: $0) } == ["new", "new", "new", "new"])
         #expect((0..<4).map(subscribers.contents) == [["a"], ["a"], ["a"], ["a"]])
         #expect(cluster.leftovers == [0, 0, 0, 0])
@@ -89,8 +52,8 @@ struct VisibilityTests {
         _ = cluster.write("new", key, .local, at: writer)
         #expect(cluster.read(key, at: 2) == "old")
 
-        publish("a", at: 1, in: cluster)
-        wait(in: cluster) { !subscribers.messages.isEmpty }
+        cluster.publish("a", at: 1)
+        cluster.wait { !subscribers.messages.isEmpty }
 
         #expect(cluster.read(key, at: 2) == "new")
     }
@@ -104,8 +67,8 @@ struct VisibilityTests {
         let keys = (0..<6).map { cluster.key(ownedBy: [0, 1], "many-\($0)") }
         for key in keys { _ = cluster.write("new", key, at: 0) }
 
-        publish("a", at: 2, in: cluster)
-        wait(in: cluster) { !subscribers.messages.isEmpty }
+        cluster.publish("a", at: 2)
+        cluster.wait { !subscribers.messages.isEmpty }
 
         #expect(keys.map { cluster.held($0, at: 1) } == Array(repeating: "new", count: 6))
     }
@@ -137,7 +100,7 @@ struct VisibilityTests {
         let question = try #require(next)
 
         let clusterQuery = cluster.wire.run(1) { $0.begin(.changes(question), at: $1, into: &$2) }
-        wait(in: cluster) { cluster.completedQueries[1]?[clusterQuery] != nil }
+        cluster.wait { cluster.completedQueries[1]?[clusterQuery] != nil }
 
         #expect(cluster.read(key, at: 1) == "new")
     }
@@ -146,16 +109,16 @@ struct VisibilityTests {
     func silentOwner() {
         let (cluster, key) = lazyCluster()
         let subscribers = Subscribers(in: cluster)
-        publish("a", at: 2, in: cluster)
+        cluster.publish("a", at: 2)
         cluster.wire.advance(by: .seconds(1))
         cluster.wire.stations[1].isDeaf = true
         _ = cluster.write("new", key, at: 0)
 
-        publish("b", at: 2, in: cluster)
-        let first = wait(in: cluster) { subscribers.contents(at: 3).count == 2 }
+        cluster.publish("b", at: 2)
+        let first = cluster.wait { subscribers.contents(at: 3).count == 2 }
         _ = cluster.write("newer", key, at: 0)
-        publish("c", at: 2, in: cluster)
-        let second = wait(in: cluster) { subscribers.contents(at: 3).count == 3 }
+        cluster.publish("c", at: 2)
+        let second = cluster.wait { subscribers.contents(at: 3).count == 3 }
 
         #expect((350...360).contains(first))
         #expect(second <= 3)
@@ -168,7 +131,7 @@ struct VisibilityTests {
         cluster.wire.stations[1].isDeaf = true
         let padding = String(repeating: " ", count: 400_000)
 
-        let isCongested = (0..<8).map { publish("number \($0)" + padding, at: 0, in: cluster) }
+        let isCongested = (0..<8).map { cluster.publish("number \($0)" + padding, at: 0) }
         #expect(subscribers.messages.isEmpty)
         cluster.wire.undeafen(1)
         cluster.wire.advance(by: .milliseconds(20))
@@ -185,14 +148,31 @@ struct VisibilityTests {
         let subscribers = Subscribers(in: cluster)
         cluster.place(1, on: 3)
 
-        publish("a", at: 0, in: cluster)
+        cluster.publish("a", at: 0)
         cluster.wire.advance(by: .milliseconds(100))
         #expect(subscribers.messages.isEmpty)
         #expect(cluster.dissenters[0]?.first == identity(1).address)
         if isResolved { cluster.place(1, on: 4) }
-        let rest = wait(in: cluster) { !subscribers.messages.isEmpty }
+        let rest = cluster.wait { !subscribers.messages.isEmpty }
 
         #expect((isResolved ? 0...15 : 900...915).contains(rest))
+    }
+
+    @Test("No message is stranded that came during a round which did not count")
+    func uncountedRound() {
+        let cluster = PlaneCluster(3, replicaCount: 3)
+        let subscribers = Subscribers(in: cluster)
+        cluster.place(1, on: 2, replicaCount: 3)
+        cluster.wire.stations[2].isDeaf = true
+        cluster.publish("a", at: 0)
+        cluster.publish("b", at: 0)
+        cluster.wire.undeafen(2)
+
+        cluster.publish("c", at: 0)
+        cluster.place(1, on: 3, replicaCount: 3)
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(subscribers.contents(at: 2) == ["a", "b", "c"])
     }
 
     @Test(
@@ -205,12 +185,12 @@ struct VisibilityTests {
         cluster.replicas[3].publish(wasAlone ? makeOwnership(local: 0, count: 1) : .none)
         cluster.replicas[3].isPlacementDue = wasAlone
 
-        publish("a", at: 3, in: cluster)
+        cluster.publish("a", at: 3)
         cluster.wire.advance(by: duration)
         #expect(subscribers.messages.isEmpty)
         cluster.place(3, on: 4)
         cluster.replicas[3].isPlacementDue = false
-        wait(in: cluster) { !subscribers.messages.isEmpty }
+        cluster.wait { !subscribers.messages.isEmpty }
 
         #expect(cluster.read(key, at: 1) == "new")
         #expect((0..<4).map(subscribers.contents) == [["a"], ["a"], ["a"], ["a"]])
@@ -223,7 +203,7 @@ struct VisibilityTests {
         let subscribers = Subscribers(in: cluster)
         cluster.replicas[0].publish(.none)
 
-        publish("a", at: 0, in: cluster)
+        cluster.publish("a", at: 0)
         cluster.wire.advance(by: .milliseconds(3_900))
         #expect(subscribers.messages.isEmpty)
         cluster.wire.advance(by: .milliseconds(200))
@@ -236,7 +216,7 @@ struct VisibilityTests {
         let cluster = PlaneCluster(3, legacy: [2])
         let subscribers = Subscribers(in: cluster)
 
-        publish("a", at: 0, in: cluster)
+        cluster.publish("a", at: 0)
         cluster.wire.advance(by: .milliseconds(5))
 
         #expect(subscribers.contents(at: 2) == ["a"])

@@ -17,7 +17,7 @@ import Testing
 /// Decoders of every message, so that each can be fed the same damaged bytes.
 private enum Message: CaseIterable, CustomTestStringConvertible {
     case header, batch, readAnswer, update, transaction, updateAnswer, memberQuestion, memberAnswer,
-        publication
+        publication, messageBatch, messageReceipt
 
     var testDescription: String {
         switch self {
@@ -30,6 +30,8 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         case .memberQuestion: "question about keys"
         case .memberAnswer: "answer about keys"
         case .publication: "message to a channel"
+        case .messageBatch: "batch of messages"
+        case .messageReceipt: "receipt for messages"
         }
     }
 
@@ -90,6 +92,16 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
                 let message = try reader.readChannelMessage()
                 return write { $0.write(message) }
             }
+        case .messageBatch:
+            read(bytes) { reader throws(WireError) in
+                let batch = try MessageBatch.read(from: &reader)
+                return write { $0.write(batch) }
+            }
+        case .messageReceipt:
+            read(bytes) { reader throws(WireError) in
+                let receipt = try MessageReceipt.read(from: &reader)
+                return write { $0.write(receipt) }
+            }
         }
     }
 
@@ -108,6 +120,16 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         case .memberAnswer: return Self.memberAnswers.map { answer in write { $0.write(answer) } }
         case .publication:
             return [write { $0.write(ChannelMessage(channel: bytes("news"), content: [0, 1])) }]
+        case .messageBatch:
+            var batch = MessageBatch(stream: 5)
+            batch.messages = [
+                ChannelMessage(channel: bytes("news"), content: [0, 1], isSharded: true),
+                ChannelMessage(channel: [], content: [], identity: .max),
+            ].map { NumberedMessage(number: 3, reportNumber: 4, message: $0) }
+            return [batch, MessageBatch(stream: .max)].map { batch in write { $0.write(batch) } }
+        case .messageReceipt:
+            let taken = MessageReceipt(hasSubscribers: true, counted: MessagePosition(stream: 1, number: 2))
+            return [taken, .unreachable].map { receipt in write { $0.write(receipt) } }
         }
     }
 

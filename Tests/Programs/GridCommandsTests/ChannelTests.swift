@@ -40,6 +40,38 @@ struct ChannelTests {
         #expect(push() == "")
     }
 
+    @Test(
+        "A message that was under way goes in front of the confirmation that its client has unsubscribed",
+        arguments: [
+            (["UNSUBSCRIBE news"], ["message", "unsubscribe"]),
+            (["PING", "UNSUBSCRIBE", "PING"], ["pong", "message", "unsubscribe", "+PONG"]),
+            (["UNSUBSCRIBE news", "SUBSCRIBE news"], ["message", "unsubscribe", "subscribe"]),
+            (["RESET"], ["message", "+RESET"]),
+        ])
+    func countedMessage(lines: [String], expected: [String]) {
+        harness.command("SUBSCRIBE news")
+        let requests = lines.flatMap(SessionHarness.request)
+        harness.session.receive(requests.span)
+        for _ in 0...lines.count { _ = harness.session.next(at: SessionHarness.start) }
+
+        harness.session.push(message, matching: nil)
+        harness.session.endUnsubscribing()
+
+        let words = String(decoding: harness.session.takeOutput(), as: UTF8.self).split(separator: "\r\n")
+        #expect(words.map(String.init).filter(expected.contains) == expected)
+    }
+
+    @Test("No message is lost that waits for the end of a transaction")
+    func manyWithinTransaction() {
+        for line in ["HELLO 3", "SUBSCRIBE news", "MULTI", "GET a"] { harness.command(line) }
+        harness.interference = { [harness, message] _ in
+            harness.interference = nil
+            for _ in 0..<5_000 { harness.session.push(message, matching: nil) }
+        }
+
+        #expect(harness.command("EXEC").count { $0 == ">" } == 5_000)
+    }
+
     @Test("A message does not come between the replies of a transaction")
     func withinTransaction() {
         harness.command("HELLO 3")

@@ -32,7 +32,7 @@ struct KeyEventTests {
             case .script: ["EVAL \(calls.joined(separator: "·")) 0"]
             }
         for line in lines { client.command(line) }
-        return events.takeMessages { _ in true }.map { _, message in
+        return events.takeMessages { _ in true }.map(\.message).map { message in
             String(
                 decoding: message.content + message.channel.drop { $0 != UInt8(ascii: ":") }, as: UTF8.self)
         }.joined(separator: " ")

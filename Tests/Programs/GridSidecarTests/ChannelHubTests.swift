@@ -28,4 +28,23 @@ struct ChannelHubTests {
         #expect(hub.deliver(message) == 0)
         #expect(hub.channels(.channel) == [])
     }
+
+    @Test(
+        "A subscription gets the messages that it was counted for: no earlier one, and also those under way at its end"
+    )
+    func counting() {
+        let message = ChannelMessage(channel: Array("news".utf8), content: [])
+        let (hub, news) = (ChannelHub(), Topic(of: message))
+        hub.apply([SubscriptionChange(topic: news, isListening: true)], of: 1) { _, _ in }
+        let counted = hub.countReceivers(of: news)
+
+        hub.apply([SubscriptionChange(topic: news, isListening: true)], of: 2) { _, _ in }
+        hub.apply([SubscriptionChange(topic: news, isListening: false)], of: 1, retiring: true) { _, _ in }
+
+        #expect(counted.count == 1 && hub.deliver(message, countedAt: counted.version) == 1)
+        #expect(hub.countReceivers(of: news).count == 1)
+        hub.removeRetired([news], of: 1)
+        #expect(hub.deliver(message, countedAt: counted.version) == 0)
+        #expect(hub.deliver(message, countedAt: hub.makeReportNumber()) == 1)
+    }
 }

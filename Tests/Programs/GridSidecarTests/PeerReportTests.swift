@@ -43,11 +43,13 @@ struct PeerReportTests {
         _ = take().map(received.receive)
         queue.end(with: peer, .taken)
         let confirmedEarly = queue.confirmedVersion == queue.version
+        #expect(received.completeMembers.isEmpty)
         deliver()
 
         #expect(!confirmedEarly && queue.confirmedVersion == queue.version)
-        #expect(received.receiverCount(of: news) == 3)
+        #expect(received.countReceivers(of: news).count == 3)
         #expect(received.names(.channel).count == 5_001)
+        #expect(received.completeMembers == [local])
     }
 
     @Test("A silent member holds nobody up, and a report that comes late does not undo the next one")
@@ -64,7 +66,7 @@ struct PeerReportTests {
         deliver()
         _ = received.receive(late)
 
-        #expect(received.receiverCount(of: news) == 0)
+        #expect(received.countReceivers(of: news).count == 0)
     }
 
     @Test("A member that has forgotten this node gets everything again when it asks")
@@ -72,12 +74,12 @@ struct PeerReportTests {
         subscribe([news], of: 1)
         deliver()
         received.keep([])
-        #expect(received.receiverCount(of: news) == 0)
+        #expect(received.countReceivers(of: news).count == 0)
 
         queue.startOver(with: peer)
         deliver()
 
-        #expect(received.receiverCount(of: news) == 1)
+        #expect(received.countReceivers(of: news).count == 1)
     }
 }
 

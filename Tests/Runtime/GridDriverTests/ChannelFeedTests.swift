@@ -1,4 +1,5 @@
 import GridCollections
+import GridNode
 import GridReplication
 import Testing
 
@@ -6,17 +7,24 @@ import Testing
 
 @Suite("Messages of other members")
 struct ChannelFeedTests {
+    private func message(identity: UInt64?) -> NumberedMessage {
+        NumberedMessage(
+            number: 1, reportNumber: 1,
+            message: ChannelMessage(channel: [1], content: [2], identity: identity))
+    }
+
     @Test("The thousandth message reaches the observer at the same stack depth as the first")
     func constantDepth() {
         let feed = ChannelFeed()
         let addresses = Locked<[Int]>([])
-        feed.observe { _ in
-            var marker = 0
-            let address = withUnsafeMutablePointer(to: &marker) { Int(bitPattern: $0) }
-            addresses.withLock { $0.append(address) }
-        }
+        feed.add(
+            MessageInbox.Observer { _ in
+                var marker = 0
+                let address = withUnsafeMutablePointer(to: &marker) { Int(bitPattern: $0) }
+                addresses.withLock { $0.append(address) }
+            })
 
-        for _ in 0..<1_000 { feed.pass([ChannelMessage(channel: [1], content: [2])]) }
+        for _ in 0..<1_000 { feed.pass(message(identity: nil)) }
 
         let seen = addresses.withLock { $0 }
         #expect(seen.count == 1_000)
@@ -27,9 +35,9 @@ struct ChannelFeedTests {
     func repetitions() {
         let feed = ChannelFeed()
         let seen = Locked<[UInt64?]>([])
-        feed.observe { message in seen.withLock { $0.append(message.identity) } }
+        feed.add(MessageInbox.Observer { numbered in seen.withLock { $0.append(numbered.message.identity) } })
 
-        feed.pass([1, nil, 2, 1, nil, 2].map { ChannelMessage(channel: [1], content: [2], identity: $0) })
+        for identity: UInt64? in [1, nil, 2, 1, nil, 2] { feed.pass(message(identity: identity)) }
 
         #expect(seen.withLock { $0 } == [1, nil, 2, nil])
     }

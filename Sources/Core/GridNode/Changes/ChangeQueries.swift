@@ -175,7 +175,7 @@ struct ChangeQueries: ~Copyable {
         let page = query.page
         guard question.listens, question.registrations.isEmpty, page.records.isEmpty, page.droppedMask == 0,
             !page.isPartial
-        else { return barrier.hold(.answer(answer), over: &rpc, at: now) }
+        else { return barrier.hold([.answer(answer)], over: &rpc, at: now) }
         rpc.effects.completedQueries.append(answer)
     }
 }

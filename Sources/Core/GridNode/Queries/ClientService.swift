@@ -13,7 +13,7 @@ package final class ClientService: Sendable {
         var scriptRunner: ScriptRunner?
         var keyEvents: StampedSetting?
         var observer: (@Sendable (UInt64) -> Void)?
-        var reportObserver: (@Sendable (ClientReport) -> Void)?
+        var reportObserver: (@Sendable (ClientReport) -> UInt64)?
     }
 
     private let state = Locked(State())
@@ -38,12 +38,14 @@ package final class ClientService: Sendable {
     }
 
     /// Calls `observer` on any thread with each report of another member.
-    package func observeReports(_ observer: @escaping @Sendable (ClientReport) -> Void) {
+    ///
+    /// It returns the number of the last message that is under way because of that member's subscribers, or zero.
+    package func observeReports(_ observer: @escaping @Sendable (ClientReport) -> UInt64) {
         state.withLock { $0.reportObserver = observer }
     }
 
-    /// Passes a report to the observer; returns whether there is one.
-    func take(_ report: ClientReport) -> Bool { state.withLock { $0.reportObserver }?(report) != nil }
+    /// Passes a report to the observer, and returns its answer; `nil` if there is none.
+    func take(_ report: ClientReport) -> UInt64? { state.withLock { $0.reportObserver }?(report) }
 
     /// Which keyspace notifications a client has selected last; `nil` when none has.
     package var keyEvents: StampedSetting? { state.withLock { $0.keyEvents } }

@@ -18,7 +18,7 @@ struct MemberReport {
         if case .keyEvents(let setting) = question { replica.clients.adopt(keyEvents: setting) }
         return switch question {
         case .keyEvents: .adopted
-        case .clientReport(let report): replica.clients.take(report) ? .adopted : .serves(nil)
+        case .clientReport(let report): replica.clients.take(report) != nil ? .adopted : .serves(nil)
         case .list(let list): .listed(page(for: list, at: wall))
         case .count: .counted(replica.store.usage(of: .zero).entryCount)
         case .draw(let draw): .drawn(KeyListing(of: replica.store).anyKey(draw, at: wall))

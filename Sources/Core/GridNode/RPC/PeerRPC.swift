@@ -21,6 +21,8 @@ struct PeerRPC: ~Copyable {
         case withdraw(LinkID)
         /// Advances the ``VisibilityBarrier``.
         case visibility
+        /// Advances the ``MessageSender``.
+        case messages
     }
 
     /// The number of the data plane.
@@ -283,6 +285,11 @@ struct PeerRPC: ~Copyable {
         guard links.isConnected(to: address) else { return isSilent(address, at: now) }
         return start + (configuration.probeDelay + proximity.roundTrip(to: address)) * 2 <= now.instant
             || isSilent(address, at: now)
+    }
+
+    /// Whether a member is neither silent nor unreachable.
+    func mayAnswer(_ address: NodeAddress, at now: Moment) -> Bool {
+        !isSilent(address, at: now) && !isUnreachable(address, at: now)
     }
 
     /// Whether connecting to a member has just failed; a connection that is merely full does not count.

@@ -37,7 +37,7 @@ struct PeerRound: Sendable {
     ) {
         for member in waiting {
             let address = ownership.addresses[Int(member.node)]
-            guard !rpc.isSilent(address, at: now), !rpc.isUnreachable(address, at: now) else {
+            guard rpc.mayAnswer(address, at: now) else {
                 giveUp(member.node, over: &rpc)
                 continue
             }

@@ -70,6 +70,10 @@ extension Replica {
             for owner in change.recipients(owners, in: write.slot) { send(to: owner) }
             needsRerouting = isOutdated()
         }
+        // Counted after it is in the outboxes, so that a drain which sees the count also sees the write.
+        if _slowPath(!latest.isPrimary(of: write.slot)) {
+            indirectWriteCount.wrappingAdd(1, ordering: .releasing)
+        }
         guard let full else { return }
         guard isTaken else {
             throw .overloaded(

@@ -5,7 +5,7 @@ import GridPlacement
 package import GridReplication
 package import GridStore
 package import GridVersioning
-private import Synchronization
+import Synchronization
 
 /// What all threads of a node share: the store, the clock and the published ownership.
 ///
@@ -32,6 +32,8 @@ package final class Replica: Sendable {
     package let snapshots: SnapshotHooks
     package let changedKeys = ChangedKeys()
     package let clients = ClientService()
+    package let publications: PublicationQueue
+    package let inbox = MessageInbox()
     package let program = HostProgram()
     package let collections = CollectionGate()
     package let locks: KeyLocks
@@ -50,6 +52,8 @@ package final class Replica: Sendable {
     let counters = ReplicaCounters()
     let completeness = Completeness()
     package let directWrites = DirectWrites()
+    /// How many writes this node has replicated of slots whose primary is another member.
+    let indirectWriteCount = Atomic<UInt64>(0)
     let refusedCopies = RefusedCopies()
     let refusedReplicas = RefusedReplicas()
     let losses = Losses()
@@ -87,6 +91,7 @@ package final class Replica: Sendable {
         changeLog = ChangeLog(
             for: audience, clock: clock, origin: origin, memoryLimitInBytes: store.memoryLimitInBytes)
         snapshots = SnapshotHooks(store: store)
+        publications = PublicationQueue(of: node, memoryLimitInBytes: store.memoryLimitInBytes)
         historyCheck = HistoryCheck(gracePeriod: store.configuration.tombstoneGracePeriod)
         forgotten = ForgottenMembers(gracePeriod: store.configuration.tombstoneGracePeriod)
     }
@@ -217,6 +222,14 @@ package final class Replica: Sendable {
     package func isRebalancing(at now: Instant) -> Bool {
         now.nanoseconds < offersEnd.load(ordering: .relaxed) || isLeaving
             || ownership.outboxes.contains { $0?.isHandingOff == true }
+    }
+
+    /// Whether this node has joined, and its ownership has every member that it knows.
+    package var hasPlacedAllMembers: Bool { ownership.localIndex != nil && !isPlacementDue }
+
+    /// Whether this node has lately stalled or changed its placement, so that peers may not have waited for it.
+    package func wasOutOfTouch(within time: Duration, before wall: WallTime) -> Bool {
+        stalls.hasEnded(within: time, before: wall) || wall < ownership.placedAt.wall + time
     }
 
     /// Whether a member has joined or gone since the published ownership was computed.

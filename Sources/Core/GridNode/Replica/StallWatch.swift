@@ -65,13 +65,15 @@ package final class StallWatch: Sendable {
     }
 
     /// Whether a stall has ended so recently that a member which does not answer may only be reconnecting or busy.
-    func isRecovering(at wall: WallTime) -> Bool {
+    func isRecovering(at wall: WallTime) -> Bool { hasEnded(within: Self.longestRecovery, before: wall) }
+
+    func hasEnded(within time: Duration, before wall: WallTime) -> Bool {
         let end = stallEnd.load(ordering: .acquiring)
         guard end != 0 else { return false }
         // Another thread may have read the clock just before the stall was noted. An even earlier time means that the clock was
         // set back, which must not prolong the recovery.
         return wall.milliseconds < end
             ? end - wall.milliseconds <= Self.clockTolerance.wholeMilliseconds
-            : wall.milliseconds - end < Self.longestRecovery.wholeMilliseconds
+            : wall.milliseconds - end < time.wholeMilliseconds
     }
 }

@@ -117,6 +117,7 @@ struct ReplicationSender: ~Copyable {
         case .merged, .refusedEntries, .evicted:
             if answer.receipt != .merged { noteRefusal(answer.receipt, of: batch, in: outbox) }
             outbox.confirm(batch.rawValue, at: now.wall)
+            outbox.isReachedIndirectly = isIndirect
             replica.backPressure.observe(outbox, at: now.wall)
             if !answer.isOwner { rpc.effects.dissenter = outbox.address }
             guard let index else { return }
@@ -154,6 +155,7 @@ struct ReplicationSender: ~Copyable {
     mutating func fail(
         _ batch: PeerRequest.Key, of outbox: Outbox, isIndirect: Bool, over rpc: inout PeerRPC, at now: Moment
     ) {
+        if isIndirect { outbox.isReachedIndirectly = false }
         if let index = index(of: outbox) {
             flushes[index].directUntil = now.instant + Self.directTime
             if isIndirect {

@@ -1,16 +1,14 @@
-import GridIdentity
-import GridReplication
+import GridCollections
 
 /// A message or answer that tells a client of an event, and so must not overtake the writes before it.
 enum Notice: Sendable {
-    /// A message for the subscribers at one member, or at all if `receiver` is `nil`.
-    case message(ChannelMessage, receiver: NodeID?)
+    case message(Publication)
     case answer(CompletedQuery)
 
     /// About how much memory it takes.
     var byteCount: Int {
         switch self {
-        case .message(let message, _): 192 + message.channel.count + message.content.count
+        case .message(let publication): publication.message.footprint
         case .answer: 192
         }
     }
@@ -20,30 +18,32 @@ enum Notice: Sendable {
 struct HeldNotices: Sendable {
     private(set) var byteCount = 0
 
-    /// The notices, each with the number of the last round that it waits for.
-    private var queue: ArraySlice<(notice: Notice, round: UInt64)> = []
-    private var lastRound: UInt64 = 0
+    /// The notices, each with the number of the first round that began after it.
+    private var queue = Queue<(notice: Notice, round: UInt64)>()
+    /// The highest of those numbers, for each urgency.
+    private var lastRounds = RoundPace.Urgency.allCases.map { _ in UInt64(0) }
 
     var isEmpty: Bool { queue.isEmpty }
 
-    mutating func append(_ notice: Notice, until round: UInt64) {
-        lastRound = max(lastRound, round)
+    mutating func append(_ notice: Notice, until round: UInt64, _ urgency: RoundPace.Urgency) {
+        // The number of a round that has not counted is given out again.
+        let round = lastRounds.reduce(round, max)
+        lastRounds[urgency.rawValue] = round
         byteCount += notice.byteCount
-        queue.append((notice, lastRound))
+        queue.append((notice, round))
     }
 
-    /// Whether a notice needs more rounds than those that are `completed`.
-    func needsRound(after completed: UInt64) -> Bool { lastRound > completed }
+    /// The most urgent of the notices that came after the beginning of the round with the number `visible`, if there are any.
+    func urgency(after visible: UInt64) -> RoundPace.Urgency? {
+        lastRounds.firstIndex { $0 > visible }.flatMap(RoundPace.Urgency.init)
+    }
 
-    func hasDue(after completed: UInt64) -> Bool { queue.first.map { $0.round <= completed } ?? false }
+    func hasDue(after visible: UInt64) -> Bool { queue.elements.first.map { $0.round <= visible } ?? false }
 
-    /// Removes and returns the first notice, if its rounds are among those that are `completed`.
-    mutating func takeDue(after completed: UInt64) -> Notice? {
-        guard hasDue(after: completed) else { return nil }
-        let notice = queue.removeFirst().notice
+    /// Removes and returns the first notice, if it came before the beginning of the round with the number `visible`.
+    mutating func takeDue(after visible: UInt64) -> Notice? {
+        guard hasDue(after: visible), let notice = queue.popFirst()?.notice else { return nil }
         byteCount -= notice.byteCount
-        // A slice keeps the elements before its start alive.
-        if queue.startIndex > queue.count { queue = Array(queue)[...] }
         return notice
     }
 }

@@ -2,10 +2,12 @@ import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridReplication
+private import Synchronization
 
 /// Waits until the peers have acknowledged what this node's outboxes hold now: changed keys and invalidations.
 ///
-/// It makes the outboxes send at once, regardless of the batch window. It waits for a busy peer, but not for a silent one.
+/// It makes the outboxes send at once, regardless of the batch window. It waits for a busy peer, and for one that is reached
+/// through another member, but not for a silent one.
 struct OutboxDrain: ~Copyable {
     struct Backlog: Sendable {
         let outbox: Outbox
@@ -16,6 +18,10 @@ struct OutboxDrain: ~Copyable {
     struct Wait: Sendable {
         let beganAt: Instant
         let ownership: Ownership
+        /// How many *indirect* writes this node had made at the start: writes that their receivers may have to pass on.
+        ///
+        /// It is `nil` while any write may be one: across zones, during a handoff, and at a node that is leaving.
+        let indirectWriteCount: UInt64?
         /// Marks the direct writes that were under way at the start; they must end first, because a failed one goes into an
         /// outbox.
         fileprivate let directWrites: UInt64
@@ -39,7 +45,14 @@ struct OutboxDrain: ~Copyable {
     }
 
     func begin(at now: Instant) -> Wait {
-        Wait(beganAt: now, ownership: replica.ownership, directWrites: replica.directWrites.moment)
+        let ownership = replica.ownership
+        let isCounting =
+            !ownership.proximity.spansZones && !replica.isLeaving
+            && !ownership.outboxes.contains { $0?.isHandingOff == true }
+        return Wait(
+            beganAt: now, ownership: ownership,
+            indirectWriteCount: isCounting ? replica.indirectWriteCount.load(ordering: .acquiring) : nil,
+            directWrites: replica.directWrites.moment)
     }
 
     /// Returns whether the wait is over.
@@ -53,7 +66,7 @@ struct OutboxDrain: ~Copyable {
         for backlog in wait.backlogs ?? currentBacklogs(under: ownership, over: &rpc, at: now.instant) {
             let outbox = backlog.outbox
             guard ownership === wait.ownership || ownership.outbox(of: outbox.peer) === outbox,
-                !rpc.isSilent(outbox.address, at: now), !rpc.isUnreachable(outbox.address, at: now),
+                rpc.mayAnswer(outbox.address, at: now) || outbox.isReachedIndirectly,
                 let admission = outbox.expedite(upTo: backlog.position, at: now.instant)
             else { continue }
             rpc.effects.wake(outbox, after: admission)

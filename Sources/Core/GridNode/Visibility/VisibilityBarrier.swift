@@ -10,7 +10,7 @@ import GridWire
 ///
 /// In a *round* every member that can own slots drains its outboxes (``OutboxDrain``). One round is under way at a time, and
 /// serves all notices that came before it. A write can take two hops: to an owner, and from there as an invalidation to a near
-/// copy, or relayed to a new owner. So a notice waits for two rounds, unless every member owns every slot.
+/// copy, or relayed to a new owner. So a notice waits for a second round, unless the first shows that no such write was under way.
 struct VisibilityBarrier: ~Copyable {
     private struct Round: Sendable {
         var local: OutboxDrain.Wait
@@ -18,6 +18,12 @@ struct VisibilityBarrier: ~Copyable {
         var peers: PeerRound
         /// A member with another placement: it may serve a slot whose changes are no longer sent to it.
         var dissenter: NodeAddress?
+        /// The sum of the members' counts of indirect writes; `nil` if one has not told its count.
+        var indirectWriteCount: UInt64?
+
+        mutating func add(indirectWriteCount count: UInt64?) {
+            indirectWriteCount = count.flatMap { count in indirectWriteCount.map { $0 &+ count } }
+        }
     }
 
     /// This node's part in a round that a peer has begun.
@@ -27,19 +33,14 @@ struct VisibilityBarrier: ~Copyable {
         var wait: OutboxDrain.Wait
     }
 
-    /// Above this many held bytes, senders that can wait should do so.
-    static let congestionByteCount = 1 << 20
-    /// Above this many held bytes, the messages of senders that cannot wait are dropped.
-    private static let maximumByteCount = 64 << 20
     /// How much is released at once, so that a backlog does not overflow the connections.
     private static let burstByteCount = 1 << 20
-    /// The least average time between rounds for each member asked; it bounds their CPU cost at any cluster size.
-    private static let intervalPerMember = Duration.microseconds(250)
-    /// How many rounds may follow each other without that interval.
-    private static let burstRoundCount = 4
     /// How often the barrier polls the outboxes, since other data planes may receive their acknowledgements.
     private static let pollInterval = Duration.milliseconds(1)
     private static let disagreementInterval = Duration.milliseconds(10)
+
+    /// What has been released.
+    var messages: MessageSender
 
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
@@ -47,7 +48,11 @@ struct VisibilityBarrier: ~Copyable {
     private var held = HeldNotices()
     private var round: Round?
     private var completedRoundCount: UInt64 = 0
-    private var nextRoundAt = Instant.zero
+    /// The last round that began after writes which are all visible now.
+    private var visibleRoundCount: UInt64 = 0
+    /// What the last round found, if every member answered it under one placement.
+    private var lastCount: (indirectWriteCount: UInt64, ownership: Ownership)?
+    private var pace = RoundPace()
     /// Since when every round has found members with different placements.
     private var disagreesSince: Instant?
     private var wasJoiningInLastRound = false
@@ -58,25 +63,28 @@ struct VisibilityBarrier: ~Copyable {
         self.replica = replica
         self.configuration = configuration
         drain = OutboxDrain(replica: replica, configuration: configuration)
+        messages = MessageSender(replica: replica, configuration: configuration)
     }
 
-    var heldByteCount: Int { held.byteCount }
-
-    var isFull: Bool { held.byteCount >= Self.maximumByteCount }
-
-    /// Passes a notice on after the writes that any member has made so far, and after all earlier notices.
-    mutating func hold(_ notice: Notice, over rpc: inout PeerRPC, at now: Moment) {
+    /// Passes notices on after the writes that any member has made so far, and after all earlier notices.
+    mutating func hold(_ notices: [Notice], over rpc: inout PeerRPC, at now: Moment) {
         let ownership = replica.ownership
-        let isJoining = isJoining(under: ownership)
-        guard !held.isEmpty || ownership.addresses.count > 1 || isJoining else {
-            return release(notice, over: &rpc, at: now)
+        guard !held.isEmpty || ownership.addresses.count > 1 || isJoining(under: ownership) else {
+            return release(notices, over: &rpc, at: now)
         }
-        let roundCount: UInt64 =
-            PlantedDefect.earlyNotice.isPlanted
-            ? 0 : isJoining || ownership.addresses.count > ownership.table.ownerCount ? 2 : 1
-        let isIdle = held.isEmpty
-        held.append(notice, until: completedRoundCount + (round == nil ? 0 : 1) + roundCount)
-        if isIdle { advance(over: &rpc, at: now) }
+        let number =
+            PlantedDefect.earlyNotice.isPlanted ? 0 : completedRoundCount + (round == nil ? 1 : 2)
+        for notice in notices { held.append(notice, until: number, urgency(of: notice)) }
+        if round == nil, !held.hasDue(after: visibleRoundCount) || alarm == .distantFuture {
+            advance(over: &rpc, at: now)
+        }
+    }
+
+    private func urgency(of notice: Notice) -> RoundPace.Urgency {
+        guard case .message(let publication) = notice,
+            held.byteCount + notice.byteCount < PublicationQueue.congestionByteCount / 2
+        else { return .blocking }
+        return messages.expectsSubscriber(among: publication.recipients) ? .subscribed : .unsubscribed
     }
 
     /// Begins this node's part of a peer's round.
@@ -88,13 +96,15 @@ struct VisibilityBarrier: ~Copyable {
             over: &rpc, at: now)
     }
 
-    /// A member has drained its outboxes under the placement with this fingerprint; `nil` when it cannot answer.
-    mutating func receive(_ placement: UInt64?, from node: UInt16, over rpc: inout PeerRPC, at now: Moment) {
+    /// A member has drained its outboxes; `answer` is `nil` when it cannot answer.
+    mutating func receive(_ answer: DrainAnswer?, from node: UInt16, over rpc: inout PeerRPC, at now: Moment)
+    {
         guard var round = round.take() else { return }
         let ownership = round.local.ownership
-        if let placement {
+        if let answer {
             round.peers.noteAnswer(from: node, over: rpc)
-            if placement != ownership.ordering.fingerprint {
+            round.add(indirectWriteCount: answer.indirectWriteCount)
+            if answer.placement != ownership.ordering.fingerprint {
                 round.dissenter = ownership.addresses[Int(node)]
             }
         } else {
@@ -114,6 +124,7 @@ struct VisibilityBarrier: ~Copyable {
 
     func checkInvariants() {
         precondition(held.isEmpty && requests.isEmpty || alarm != .distantFuture, "a notice has no deadline")
+        messages.checkInvariants()
     }
 
     // MARK: Rounds
@@ -125,7 +136,7 @@ struct VisibilityBarrier: ~Copyable {
 
     private mutating func advance(over rpc: inout PeerRPC, at now: Moment) {
         // A notice waits for at most three rounds, and one that does not count delays the next.
-        while round != nil || held.needsRound(after: completedRoundCount) && nextRoundAt <= now.instant {
+        while round != nil || nextRoundAt <= now.instant {
             var current = round.take() ?? beginRound(over: rpc, at: now.instant)
             guard advance(&current, over: &rpc, at: now) else {
                 round = current
@@ -133,14 +144,19 @@ struct VisibilityBarrier: ~Copyable {
             }
             finish(current, over: &rpc, at: now.instant)
         }
-        var byteCount = 0
-        while byteCount < Self.burstByteCount, let notice = held.takeDue(after: completedRoundCount) {
+        var (due, byteCount) = ([Notice](), 0)
+        while byteCount < Self.burstByteCount, let notice = held.takeDue(after: visibleRoundCount) {
             byteCount += notice.byteCount
-            release(notice, over: &rpc, at: now)
+            due.append(notice)
         }
+        release(due, over: &rpc, at: now)
         guard !held.isEmpty else { return }
-        let isPaused = round == nil && !held.hasDue(after: completedRoundCount)
+        let isPaused = round == nil && !held.hasDue(after: visibleRoundCount)
         setAlarm(at: isPaused ? nextRoundAt : now.instant + Self.pollInterval, over: &rpc)
+    }
+
+    private var nextRoundAt: Instant {
+        held.urgency(after: visibleRoundCount).map(pace.nextRoundAt) ?? .distantFuture
     }
 
     private mutating func beginRound(over rpc: borrowing PeerRPC, at now: Instant) -> Round {
@@ -151,10 +167,11 @@ struct VisibilityBarrier: ~Copyable {
         where member != ownership.localIndex && rpc.member(member, of: ownership, supports: .visibility) {
             asked.append(member)
         }
-        let interval = Self.intervalPerMember * asked.count
-        let credit = min(now.elapsed(since: nextRoundAt), interval * Self.burstRoundCount)
-        nextRoundAt = Instant(nanoseconds: now.nanoseconds - credit.wholeNanoseconds) + interval
-        return Round(local: wait, peers: PeerRound(asking: asked, in: ownership))
+        pace.noteRound(asking: asked.count, at: now)
+        let asksAll = asked.count == ownership.hosts.count { $0 != ownership.localIndex }
+        return Round(
+            local: wait, peers: PeerRound(asking: asked, in: ownership),
+            indirectWriteCount: asksAll ? wait.indirectWriteCount : nil)
     }
 
     /// Returns whether the round is over.
@@ -184,14 +201,28 @@ struct VisibilityBarrier: ~Copyable {
             round.dissenter == nil && !isJoining
             && round.local.ownership.ordering.fingerprint == replica.ownership.ordering.fingerprint
         disagreesSince = isAgreed ? nil : disagreesSince ?? now
+        let isSufficient = noteIndirectWrites(of: round, isAgreed: isAgreed)
         // A node that is refused, or finds no owner, never gets a placement, and must not block its publishers for ever.
         let timeout = configuration.writeTimeout + (isJoining ? configuration.bootstrapTimeout : .zero)
         // A leaving node does not wait for agreement: its peers drop it from their placement, and it never adopts that one.
         guard let start = disagreesSince, now < start + timeout, !replica.isLeaving else {
-            return completedRoundCount += 1
+            completedRoundCount += 1
+            return visibleRoundCount = completedRoundCount - (isSufficient ? 0 : 1)
         }
         if let dissenter = round.dissenter { rpc.effects.dissenter = dissenter }
-        nextRoundAt = max(nextRoundAt, now + Self.disagreementInterval)
+        pace.pause(until: now + Self.disagreementInterval)
+    }
+
+    /// Returns whether a round has made the writes before it visible without a second one.
+    ///
+    /// If no member has made an indirect write since it began the round before, that round has covered the first hop of all.
+    private mutating func noteIndirectWrites(of round: Round, isAgreed: Bool) -> Bool {
+        let (ownership, former) = (round.local.ownership, lastCount.take())
+        if isAgreed, round.peers.missed.isEmpty, let count = round.indirectWriteCount {
+            lastCount = (count, ownership)
+            if let former, former.indirectWriteCount == count, former.ownership === ownership { return true }
+        }
+        return !isJoining(under: ownership) && ownership.addresses.count <= ownership.table.ownerCount
     }
 
     private mutating func advance(_ request: Request, over rpc: inout PeerRPC, at now: Moment) {
@@ -203,8 +234,10 @@ struct VisibilityBarrier: ~Copyable {
         // Under a new placement the changes may have moved to other outboxes, so the round must not count.
         let placement = request.wait.ownership.ordering.fingerprint
         let isCurrent = placement == replica.ownership.ordering.fingerprint
+        let answer = DrainAnswer(
+            placement: isCurrent ? placement : 0, indirectWriteCount: request.wait.indirectWriteCount)
         rpc.reply(kind: DataKind.drainAnswer, to: request.number, on: request.link, at: now) {
-            $0.write(isCurrent ? placement : 0)
+            $0.write(answer)
         }
     }
 
@@ -214,25 +247,14 @@ struct VisibilityBarrier: ~Copyable {
         rpc.set(.visibility, at: instant)
     }
 
-    // MARK: Releasing
-
-    /// Delivers a notice; a member that is unreachable now does not get the message.
-    private func release(_ notice: Notice, over rpc: inout PeerRPC, at now: Moment) {
-        switch notice {
-        case .answer(let clusterQuery): rpc.effects.completedQueries.append(clusterQuery)
-        case .message(let message, let receiver):
-            // Compare by name, because a node that rejoins takes a new epoch.
-            if receiver?.hasSameName(as: rpc.links.local.node) ?? true {
-                rpc.effects.messages.append(message)
-            }
-            let ownership = replica.ownership
-            let kind = message.isSharded ? DataKind.publishToShard : DataKind.publish
-            for index in ownership.others
-            where (receiver == nil || receiver == ownership.table.members[Int(index)].id)
-                && (!message.isSharded || rpc.member(index, of: ownership, supports: .shardChannels))
-            {
-                rpc.tell(ownership.addresses[Int(index)], kind: kind, at: now) { $0.write(message) }
+    private mutating func release(_ notices: [Notice], over rpc: inout PeerRPC, at now: Moment) {
+        var publications: [Publication] = []
+        for notice in notices {
+            switch notice {
+            case .answer(let clusterQuery): rpc.effects.completedQueries.append(clusterQuery)
+            case .message(let publication): publications.append(publication)
             }
         }
+        if !publications.isEmpty { messages.send(publications, over: &rpc, at: now) }
     }
 }

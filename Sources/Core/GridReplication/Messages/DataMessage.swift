@@ -72,7 +72,7 @@ package enum DataKind {
     package static let clusterQuery: UInt8 = 48
     /// The answer to that: ``MemberAnswer``.
     package static let clusterQueryAnswer: UInt8 = 49
-    /// A ``ChannelMessage`` for the receiver's subscribers; it has no answer.
+    /// A ``ChannelMessage`` for the subscribers of a member that takes no ``messages``; it has no answer.
     package static let publish: UInt8 = 50
     /// A batch that is to be passed on to an owner whom its sender does not reach.
     ///
@@ -171,11 +171,11 @@ package enum DataKind {
     package static let compressed: UInt8 = 82
     /// The sender is receiving slots from another member, so a second handoff of them can wait; it has no content and no answer.
     package static let postponement: UInt8 = 84
-    /// A ``ChannelMessage`` for a shard channel; it has no answer.
+    /// Like ``publish``, for a shard channel.
     package static let publishToShard: UInt8 = 86
     /// Asks for an answer once the receiver's peers have acknowledged its changes and invalidations so far; it has no content.
     package static let drain: UInt8 = 92
-    /// The answer to that: the fingerprint of the receiver's placement, or 0 if that has changed meanwhile.
+    /// The answer to that: a `DrainAnswer`.
     package static let drainAnswer: UInt8 = 93
     /// Asks which of some keys the receiver holds an entry of.
     ///
@@ -185,6 +185,12 @@ package enum DataKind {
     package static let sharedPollAnswer: UInt8 = 95
     /// The answer that a ``read`` is postponed: the length of the value.
     package static let readPostponed: UInt8 = 97
+    /// The identities of the source and the target, and a ``MessageBatch``.
+    ///
+    /// A member that is not the target passes it on unchanged, and passes the target's answer back.
+    package static let messages: UInt8 = 98
+    /// The answer to that: a ``MessageReceipt``.
+    package static let messageReceipt: UInt8 = 99
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
@@ -195,6 +201,7 @@ package enum DataKind {
             && kind != keyInvalidations && kind != replicateIndirectly && kind != trace
             || kind == recallAnswer
             || kind == drainAnswer || kind == sharedPollAnswer || kind == readPostponed
+            || kind == messageReceipt
     }
 }
 

@@ -4,6 +4,7 @@ package import GridIdentity
 package import GridStore
 package import GridVersioning
 package import GridWire
+private import Synchronization
 
 /// The queue of what this node has to send to one owner: changed keys, and slots to compare.
 ///
@@ -48,6 +49,7 @@ package final class Outbox: Sendable {
     /// When this node saw the member die or leave, if it has returned since; zero for a member that is new.
     package let lostAt: HybridTimestamp
     private let state: Locked<OutboxState>
+    private let isIndirect = Atomic(false)
 
     package init(
         peer: NodeID, address: NodeAddress, number: UInt32, limits: Limits = Limits(),
@@ -148,6 +150,12 @@ package final class Outbox: Sendable {
     }
 
     // MARK: Draining
+
+    /// Whether the last batch that the owner confirmed went through another member, and that route has not failed since.
+    package var isReachedIndirectly: Bool {
+        get { isIndirect.load(ordering: .relaxed) }
+        set { isIndirect.store(newValue, ordering: .relaxed) }
+    }
 
     /// The position behind the changed keys and the invalidations that were put in so far.
     package var endPosition: OutboxPosition { state.withLock { $0.endPosition } }

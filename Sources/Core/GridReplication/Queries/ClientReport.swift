@@ -5,7 +5,7 @@ package import GridWire
 /// What a member tells another one about its service of Redis clients, whenever that changes.
 ///
 /// On the wire it is the sender as a node; the number in 64 bits; a byte of flags (1 starts over, 2 asks for all, 4 is ready, 8
-/// is draining, 16 an address follows); the address; the Sentinel port and the replica port in 16 bits each; a count; and for
+/// is draining, 16 an address follows, 128 is complete); the address; the Sentinel port and the replica port in 16 bits each; a count; and for
 /// each subscriber count its kind in 8 bits, its name as bytes, and the count.
 package struct ClientReport: Hashable, Sendable {
     package struct Status: Hashable, Sendable {
@@ -36,13 +36,15 @@ package struct ClientReport: Hashable, Sendable {
     package static let maximumCount = 4_096
 
     package let sender: NodeID
-    /// It rises with each report of the sender, so that one which has been overtaken is ignored.
+    /// It rises with each report of the sender, so that one which has been overtaken is ignored; see also ``NumberedMessage``.
     package let number: UInt64
     package let status: Status
     /// Whether the counts of earlier reports are void.
     package var startsOver = false
     /// Whether the sender knows nothing of the receiver, which then has to start over.
     package var asksForAll = false
+    /// Whether no counts are left for the next report; earlier releases do not say so.
+    package var isComplete = false
     package var counts: [SubscriberCount] = []
 
     package init(sender: NodeID, number: UInt64, status: Status) {
@@ -58,7 +60,7 @@ extension WireWriter {
         ]
         write(report.sender)
         write(report.number)
-        write(flags.reversed().reduce(UInt8(0)) { $0 << 1 | ($1 ? 1 : 0) })
+        write(flags.reversed().reduce(UInt8(0)) { $0 << 1 | ($1 ? 1 : 0) } | (report.isComplete ? 128 : 0))
         if let address = status.address { write(address) }
         write(status.sentinelPort)
         write(status.replicaPort)
@@ -82,6 +84,7 @@ extension ClientReport {
         (status.sentinelPort, status.replicaPort) = (try reader.readUInt16(), try reader.readUInt16())
         var report = ClientReport(sender: sender, number: number, status: status)
         (report.startsOver, report.asksForAll) = (flags & 1 != 0, flags & 2 != 0)
+        report.isComplete = flags & 128 != 0
         for _ in 0..<(try reader.readCount(of: "subscriber counts", maximum: ClientReport.maximumCount)) {
             let kind = try reader.readUInt8()
             let name = [UInt8](copying: try reader.readCountedBytes("channel", maximum: Int(UInt32.max)))

@@ -67,6 +67,8 @@ package struct ClusterQueryResults: Hashable, Sendable {
     package var keyCount = 0
     /// The answer of the one member that was asked; `nil` when it is silent, gone or too old for the question.
     package var answer: MemberAnswer?
+    /// The last message for which the member that has taken a ``ClientReport`` has counted this node's subscribers.
+    package var counted: MessagePosition?
     /// What each member says of its slots.
     package var syncStatuses: [MemberSyncStatus] = []
     /// The replies of the members that have answered a query about snapshots.

@@ -77,6 +77,15 @@ package struct RESPWriter: Sendable {
         if other.hasErrors { errors += other.errors }
     }
 
+    /// Puts what another writer wrote between two replies of ``output``.
+    mutating func insert(_ other: RESPWriter, at offset: Int) {
+        let rest = [UInt8](copying: buffer.span.extracting(droppingFirst: offset))
+        buffer.truncate(to: offset)
+        buffer.append(copying: other.buffer.span)
+        buffer.append(copying: rest.span)
+        heldOffset = heldOffset.map { $0 + other.buffer.count }
+    }
+
     /// Adds a whole reply that was written elsewhere.
     mutating func append(_ reply: [UInt8]) { append(reply.span) }
 

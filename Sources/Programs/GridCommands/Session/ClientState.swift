@@ -57,6 +57,9 @@ struct ClientState: Sendable {
     var binaryFrame: BinaryFrame?
     /// How many of the next commands get no reply because of `CLIENT REPLY`; `.max` for all.
     var mutedCommandCount = 0
+    var heldPushes = HeldPushes()
+    /// Set from a command that unsubscribes until the driver ends that.
+    var lateMessages: LateMessages?
     /// When the command in progress began.
     var now: WallTime
     /// The CPU time that scripts have used for the command in progress, summed over all retries.
@@ -163,8 +166,10 @@ struct ClientState: Sendable {
         mutedCommandCount = 0
         reply.unmute()
         become(facilities.users == nil ? .everybody : facilities.users?.anonymousUser)
+        let changes = subscriptions.removeAll()
+        for change in changes { note(change) }
         reply.version = .two
-        return subscriptions.removeAll()
+        return changes
     }
 
     /// Whether the client is in RESP2 subscriber mode, which allows few commands because messages look like replies.

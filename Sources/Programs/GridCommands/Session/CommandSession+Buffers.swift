@@ -9,7 +9,7 @@ extension CommandSession {
     }
 
     package var buffers: SessionBuffers {
-        mutating get { SessionBuffers(parser, pipeline, client, heldPushes) }
+        mutating get { SessionBuffers(parser, pipeline, client) }
     }
 
     /// About how many bytes of the partly received request are still to come.

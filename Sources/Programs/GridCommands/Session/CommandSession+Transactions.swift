@@ -41,17 +41,13 @@ extension CommandSession {
 
     private mutating func endTransaction() {
         client.transaction = Transaction()
-        pushWaitingMessages()
+        client.writeHeldMessages()
     }
 
     /// Throws away what the command in progress has written, because the client does not want its reply.
     mutating func forgetReply() {
         client.reply.unmute()
-        if isWithinCommand { client.reply.mute() } else { pushWaitingMessages() }
-    }
-
-    private mutating func pushWaitingMessages() {
-        for (message, pattern) in heldPushes.takeMessages() { push(message, matching: pattern) }
+        if isWithinCommand { client.reply.mute() } else { client.writeHeldMessages() }
     }
 
     /// Writes a `MONITOR` line; drops it while a transaction executes or replies are muted.
@@ -61,24 +57,13 @@ extension CommandSession {
 
     /// Writes a pub/sub message; `pattern` is the subscribed pattern that it matched, or `nil` for a channel subscription.
     ///
-    /// The message is held back while a transaction executes, and dropped if the client has unsubscribed meanwhile.
+    /// The message is held back while a transaction executes, and dropped if the client has finished unsubscribing meanwhile.
     package mutating func push(_ message: ChannelMessage, matching pattern: GlobPattern?) {
-        guard !client.holdsPushesBack else { return heldPushes.hold(message, matching: pattern) }
         client.write(message, matching: pattern)
     }
-}
 
-extension ClientState {
-    /// Whether a push must be held back, because it would land among the replies of `EXEC` or be discarded with a muted reply.
-    fileprivate var holdsPushesBack: Bool { transaction.isExecuting || reply.isMuted }
+    /// Whether the client has unsubscribed from something; the driver then takes no output until it calls ``endUnsubscribing()``.
+    package var isUnsubscribing: Bool { client.lateMessages != nil }
 
-    fileprivate mutating func write(_ message: ChannelMessage, matching pattern: GlobPattern?) {
-        let topic = pattern.map { Topic(.pattern, $0.bytes) } ?? Topic(of: message)
-        guard subscriptions.topics.contains(topic) else { return }
-        reply.beginPush(count: pattern == nil ? 3 : 4)
-        reply.writeBulk(topic.kind.rawValue + "message")
-        if let pattern { reply.writeBulk(pattern.bytes) }
-        reply.writeBulk(message.channel)
-        reply.writeBulk(message.content)
-    }
+    package mutating func endUnsubscribing() { client.writeLateMessages() }
 }

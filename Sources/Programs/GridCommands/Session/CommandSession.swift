@@ -49,7 +49,6 @@ package struct CommandSession: ~Copyable {
     let tally: CommandTally
     /// The next step of a command that has received its first answers.
     private var followUp: CommandOutcome?
-    var heldPushes = HeldPushes()
     package var slice = TimeSlice()
 
     /// The outboxes that have gained changes to send, and that the driver has yet to wake.
@@ -149,7 +148,7 @@ package struct CommandSession: ~Copyable {
             if call.hasWaited, followUp == nil { noteWait(until: now) }
             if call.beganAt != nil || client.reply.hasErrors { endCall(at: now) }
             if client.reply.isMuted { forgetReply() }
-            if heldPushes.hasInvalidations, !isWithinCommand { writeInvalidations() }
+            if client.heldPushes.hasInvalidations, !isWithinCommand { client.writeInvalidations() }
             if case .closing = phase { return .close }
             if case .aborted = phase { return .abort }
             guard outputByteCount < client.outputHighWaterByteCount else {
@@ -349,7 +348,7 @@ package struct CommandSession: ~Copyable {
             followUp = rest
             return .track(keys)
         case .invalidate(let names, let rest):
-            heldPushes.holdInvalidations(of: names.map { KeySpace.key(named: $0) })
+            client.heldPushes.holdInvalidations(of: names.map { KeySpace.key(named: $0) })
             return begin(rest)
         case .resubscribe(let changes):
             return .resubscribe(changes)

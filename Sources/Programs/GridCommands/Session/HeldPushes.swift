@@ -3,8 +3,6 @@ import GridReplication
 
 /// Messages and invalidations that wait for the end of a command, because they must not come between its replies.
 struct HeldPushes {
-    /// Messages beyond this count are dropped.
-    private static let maximumMessageCount = 1_024
     /// Beyond this count, the held invalidations are replaced by one that invalidates all keys.
     private static let maximumInvalidationCount = 256
 
@@ -17,9 +15,8 @@ struct HeldPushes {
     var hasInvalidations: Bool { !invalidations.isEmpty }
 
     mutating func hold(_ message: ChannelMessage, matching pattern: GlobPattern?) {
-        guard messages.count < Self.maximumMessageCount else { return }
         messages.append((message, pattern))
-        byteCount += message.channel.count + message.content.count
+        byteCount += message.channel.count + message.content.count + MemoryLayout<ChannelMessage>.stride
     }
 
     mutating func hold(_ invalidation: Invalidation) {

@@ -12,6 +12,14 @@ private import Synchronization
 /// The entry node publishes the events of commands, and the key's primary those of the store, so the cluster publishes each event
 /// once. An expiry happens at every owner; its messages carry an identity for deduplication, so several owners may publish it.
 package final class KeyEvents: Sendable {
+    package struct Message: Sendable {
+        /// The slot of the key.
+        package let slot: KeySlot
+        package let message: ChannelMessage
+        /// Whether a command of this node's clients has caused it, as opposed to the store.
+        package let isOfCommand: Bool
+    }
+
     private struct Event {
         let word: String
         let name: [UInt8]
@@ -23,10 +31,11 @@ package final class KeyEvents: Sendable {
     private struct State {
         var events: [Event] = []
         var byteCount = 0
+        var droppedCount: UInt64 = 0
         var wake: (@Sendable () -> Void)?
     }
 
-    /// The limit on the memory of queued events; further events are dropped, as any pub/sub message may be.
+    /// The limit on the memory of queued events, beyond which those of the store are dropped.
     static let maximumByteCount = 8 << 20
 
     private let state = Locked(State())
@@ -52,13 +61,19 @@ package final class KeyEvents: Sendable {
         }
     }
 
-    /// Sets a callback for when the queue becomes non-empty; `wake` must be brief and must not call the store.
+    package var isPending: Bool { state.withLock { !$0.events.isEmpty } }
+
+    package var droppedCount: UInt64 { state.withLock { $0.droppedCount } }
+
+    /// Sets a callback for when the store adds the first event; whoever notes those of a command has to publish them.
+    ///
+    /// `wake` must be brief and must not call the store.
     package func observe(_ wake: @escaping @Sendable () -> Void) { state.withLock { $0.wake = wake } }
 
-    /// Removes and returns what is to be published, with the slots of the keys.
+    /// Removes and returns what is to be published.
     ///
     /// `speaksFor` returns whether this node publishes the store's events for a slot; expiries are always included.
-    package func takeMessages(speaksFor: (KeySlot) -> Bool) -> [(slot: KeySlot, message: ChannelMessage)] {
+    package func takeMessages(speaksFor: (KeySlot) -> Bool) -> [Message] {
         let events = state.withLock { state in
             state.byteCount = 0
             return exchange(&state.events, with: [])
@@ -66,7 +81,8 @@ package final class KeyEvents: Sendable {
         return events.flatMap { event in
             let slot = KeySlot(of: event.name.span)
             return !event.isOfStore || event.expired != nil || speaksFor(slot)
-                ? messages(of: event).map { (slot: slot, message: $0) } : []
+                ? messages(of: event).map { Message(slot: slot, message: $0, isOfCommand: !event.isOfStore) }
+                : []
         }
     }
 
@@ -124,10 +140,13 @@ package final class KeyEvents: Sendable {
         guard selection.contains(kind) else { return }
         let event = Event(word: word, name: [UInt8](copying: name), isOfStore: isOfStore, expired: expired)
         let wake: (@Sendable () -> Void)? = state.withLock { state in
-            guard state.byteCount < Self.maximumByteCount else { return nil }
+            guard state.byteCount < Self.maximumByteCount || !isOfStore else {
+                state.droppedCount += 1
+                return nil
+            }
             state.byteCount += event.name.count + 2 * MemoryLayout<Event>.stride
             state.events.append(event)
-            return state.events.count == 1 ? state.wake : nil
+            return state.events.count == 1 && isOfStore ? state.wake : nil
         }
         wake?()
     }

@@ -13,18 +13,18 @@ package struct SessionBuffers {
     package let answerByteCount: Int
     /// The replies and pushes that the driver has not taken.
     package let unsentByteCount: Int
+    /// The part of those that is messages which wait for the end of a command.
+    package let heldMessageByteCount: Int
 
     @inline(__always)
-    init(
-        _ parser: borrowing RESPParser, _ pipeline: borrowing Pipeline, _ client: borrowing ClientState,
-        _ pushes: borrowing HeldPushes
-    ) {
+    init(_ parser: borrowing RESPParser, _ pipeline: borrowing Pipeline, _ client: borrowing ClientState) {
         waitingByteCount =
             parser.bufferedByteCount + client.transaction.queuedByteCount
             + client.transaction.queue.count * Self.queuedCommandByteCount
         let answers = pipeline.byteCount < Self.searchedByteCount ? 0 : pipeline.answerByteCount
         answerByteCount = answers < Self.searchedByteCount ? 0 : answers
         pipelinedByteCount = pipeline.byteCount - answerByteCount
-        unsentByteCount = client.reply.byteCount + client.reply.heldByteCount + pushes.byteCount
+        heldMessageByteCount = client.heldPushes.byteCount + (client.lateMessages?.writer.byteCount ?? 0)
+        unsentByteCount = client.reply.byteCount + client.reply.heldByteCount + heldMessageByteCount
     }
 }

@@ -36,8 +36,8 @@ package enum SessionStep: Hashable, Sendable {
     package var asksCluster: Bool {
         switch self {
         case .performAll, .clusterQuery, .block: true
-        case .dispatch, .resubscribe, .track, .monitor, .administer, .postpone, .deliverOutput, .needsInput,
-            .close,
+        case .administer(let request): if case .publish = request { true } else { false }
+        case .dispatch, .resubscribe, .track, .monitor, .postpone, .deliverOutput, .needsInput, .close,
             .abort:
             false
         }

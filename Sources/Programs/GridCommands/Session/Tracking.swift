@@ -102,17 +102,15 @@ extension CommandSession {
     package mutating func push(_ invalidation: Invalidation) {
         // A client may redirect only to connections of its own user, so that it cannot flood those of other users.
         guard invalidation.redirectingUser.map({ $0 == client.user?.name }) ?? true else { return }
-        heldPushes.hold(invalidation)
-        if !isWithinCommand, !client.reply.isMuted { writeInvalidations() }
+        client.heldPushes.hold(invalidation)
+        if !isWithinCommand, !client.reply.isMuted { client.writeInvalidations() }
     }
-
-    /// Writes the invalidations that were held back until the end of a command.
-    mutating func writeInvalidations() { client.receive(heldPushes.takeInvalidations()) }
 }
 
 extension ClientState {
-    fileprivate mutating func receive(_ invalidations: [Invalidation]) {
-        for invalidation in invalidations {
+    /// Writes the invalidations that were held back until the end of a command.
+    mutating func writeInvalidations() {
+        for invalidation in heldPushes.takeInvalidations() {
             if invalidation.redirectingUser != nil { write(invalidation) } else { hear(invalidation) }
         }
     }

@@ -10,7 +10,6 @@ extension Administration {
     /// Starts publishing the selected keyspace notifications, and sending tracking clients invalidations for what the store removes.
     func observeKeys() {
         let keyEvents = facilities.keyEvents
-        let directory = configuration.session.isCluster ? directory : nil
         let select: @Sendable (KeyEventSelection) -> Void = { [weak node = node] selection in
             node?.trackLocalWrites(selection.contains(.added))
             keyEvents.selection = selection
@@ -19,12 +18,13 @@ extension Administration {
         node.replica.clients.observeKeyEvents {
             select(KeyEventSelection(rawValue: UInt16(truncatingIfNeeded: $0)))
         }
-        let publisher = KeyEventPublisher(of: keyEvents, on: node, directory: directory)
+        let publisher = pubSub.keyEvents
         node.replica.observeEntries { event, name, version in
             if event == .added, keyEvents.watchesAddedKeys { publisher.awaitCurrentWrite() }
             keyEvents.note(event, ofKey: name, version)
         }
         keyEvents.observe { publisher.wake() }
+        node.paceSweep { publisher.admitsExpiries() }
     }
 
     /// Sends the selection of keyspace notifications to all peers; `completion` runs once each has answered or failed to.

@@ -19,6 +19,7 @@ final class Administration: Sendable {
     let channels: ChannelHub
     let reports: PeerReports
     let exchange: ReportExchange
+    let pubSub: PubSub
     let sentinel: SentinelService
     let trackedKeys: TrackedKeys
     let directory: ClusterDirectory
@@ -51,9 +52,14 @@ final class Administration: Sendable {
         flusher = Flusher(of: node)
         hotKeys = HotKeyCensus(of: node)
         self.reports = reports
-        exchange = ReportExchange(of: node, channels, into: reports)
+        let router = MessageRouter(of: node, channels, reports)
+        exchange = ReportExchange(of: node, channels, into: reports, router)
         sentinel = SentinelService(names: configuration.sentinelNames, of: node, exchange)
         directory = ClusterDirectory(of: node, exchange, usesTLS: configuration.usesTLS)
+        let keyEvents = KeyEventPublisher(
+            of: facilities.keyEvents, on: node, router,
+            directory: configuration.session.isCluster ? directory : nil)
+        pubSub = PubSub(of: node, channels, router, exchange, keyEvents: keyEvents)
         rosters = node.planes.map {
             ConnectionRoster(
                 on: $0.loop, of: node.planes.count, within: node.bufferBudget, traffic: counters.addLoop())
@@ -68,11 +74,9 @@ final class Administration: Sendable {
         let loop = plane.loop
         switch request {
         case .publish(let message):
-            let topic = Topic(of: message)
-            let count = channels.receiverCount(of: topic) + reports.receiverCount(of: topic)
-            plane.publish([message]) { completion(.count(count)) }
+            pubSub.publish([message], on: loop) { completion(.count($0)) }
         case .publishCommitted(let messages):
-            plane.publish(messages) { completion(.silent) }
+            pubSub.publish(messages, on: loop) { _ in completion(.silent) }
         case .listChannels(let kind, let pattern):
             completion(.names(subscribedNames(kind).filter { pattern?.matches($0.span) ?? true }))
         case .countListeners(let topics):
@@ -150,6 +154,8 @@ final class Administration: Sendable {
                 self.finish(on: loop) {
                     var snapshot = self.snapshot(planes: planes)
                     snapshot.zone = self.configuration.session.zone
+                    snapshot.droppedNoticeCount =
+                        self.node.replica.publications.droppedCount + self.facilities.keyEvents.droppedCount
                     if asReplica { snapshot.master = self.node.replica.clients.address }
                     completion(.text(ServerReport(snapshot).text(ofSections: sections)))
                 }
@@ -240,7 +246,6 @@ extension DataPlaneStatistics {
         sentMessageCount += other.sentMessageCount
         receivedMessageCount += other.receivedMessageCount
         skippedMessageCount += other.skippedMessageCount
-        droppedNoticeCount += other.droppedNoticeCount
         remoteOperationCount += other.remoteOperationCount
         failedOperationCount += other.failedOperationCount
         sentBatchCount += other.sentBatchCount

@@ -66,8 +66,8 @@ final class ClientBacklog {
     /// Returns whether a pushed message may be queued; if not, it reports the overflow and the caller must close the connection.
     ///
     /// Back-pressure cannot slow down publishers, so there is no grace period.
-    func admitsMessage() -> Bool {
-        guard exceedsLimit(waitingByteCount: 0) else { return true }
+    func admitsMessage(heldByteCount: Int) -> Bool {
+        guard exceedsLimit(waitingByteCount: heldByteCount) else { return true }
         reportOverflow()
         return false
     }

@@ -26,7 +26,7 @@ struct ClientFeeds {
             administration.sentinel.apply(changes, of: id, at: sentinelHost, receiver)
             return []
         }
-        administration.channels.apply(changes, of: id, receiver)
+        administration.channels.apply(changes, of: id, retiring: true, receiver)
         return changes.map(\.topic)
     }
 
@@ -35,8 +35,12 @@ struct ClientFeeds {
     }
 
     /// Disconnects the client from all feeds; `changes` are those that cancel its subscriptions.
-    func close(after changes: [SubscriptionChange]) {
-        if !changes.isEmpty { administration.exchange.announce(resubscribe(changes)) }
+    func close(after changes: [SubscriptionChange], unannounced: [Topic]) {
+        let topics = unannounced + (changes.isEmpty ? [] : resubscribe(changes))
+        if !topics.isEmpty {
+            administration.channels.removeRetired(topics, of: id)
+            administration.exchange.announce(topics)
+        }
         administration.facilities.trackers[id] = nil
         administration.facilities.monitor.remove(id)
     }

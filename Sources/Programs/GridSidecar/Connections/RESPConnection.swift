@@ -258,8 +258,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         quarantine.take()?.cancel()
         roster.turns.remove(claim)
         roster.remove(self)
-        feeds.close(after: session.stopListening())
-        if !unannounced.isEmpty { administration.exchange.announce(unannounced) }
+        feeds.close(after: session.stopListening(), unannounced: unannounced)
         tracking.take()?.end()
         blockedClient.take()?.end()
         countCommands()
@@ -369,7 +368,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             case .postpone(let end):
                 roster.resumeAll(after: min(end.elapsed(since: now), Self.maximumPause))
                 needsNothing = true
-            case .deliverOutput: deliverOutput()
+            case .deliverOutput: if unannounced.isEmpty { deliverOutput() } else { needsNothing = true }
             case .needsInput: needsNothing = true
             case .close: return end()
             case .abort: return abort()
@@ -423,9 +422,11 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private func announceSubscriptions() {
         isAnnouncing = true
         checkAgain()
-        administration.exchange.announce(exchange(&unannounced, with: [])) { [self, loop = plane.loop] in
+        let (topics, loop) = (exchange(&unannounced, with: []), plane.loop)
+        administration.pubSub.announce(topics, of: id, hasRetired: session.isUnsubscribing) { [self] in
             loop.submit {
                 self.isAnnouncing = false
+                self.session.endUnsubscribing()
                 if !self.isClosed { self.advance() }
             }
         }
@@ -472,8 +473,9 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         for (request, part, ticket) in tracked {
             trackedKeys.note(request, at: now)
             plane.perform(request, part: part) { [self] answer in
-                note(CollectionOfOne(request), CollectionOfOne(answer))
-                receive(answer, for: ticket)
+                note(CollectionOfOne(request), CollectionOfOne(answer)) { [self] in
+                    receive(answer, for: ticket)
+                }
             }
         }
     }
@@ -506,26 +508,30 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let reading = RequestGroup.Reading(
             part: session.awaitedPart, maximumByteCount: maximumReplyByteCount, values: commandValues)
         RequestGroup.perform(requests, reading, on: plane, of: node, at: now) { [self] answers in
-            awaitedByteCount = 0
             // Tracking clients and keyspace subscribers are notified of a change even if its writer has disconnected.
-            note(requests, answers, as: events)
-            guard !isClosed else { return }
-            guard !answers.contains(where: \.isOfShutdown) else { return end() }
-            session.resume(with: answers)
-            advance()
+            note(requests, answers, as: events) { [self] in
+                awaitedByteCount = 0
+                guard !isClosed else { return }
+                guard !answers.contains(where: \.isOfShutdown) else { return end() }
+                session.resume(with: answers)
+                advance()
+            }
         }
     }
 
+    /// `completion` is called as soon as the subscribers of keyspace events can take more.
     private func note(
         _ requests: some Collection<CacheRequest>, _ answers: some Collection<CacheAnswer>,
-        as events: CommandEvents? = nil
+        as events: CommandEvents? = nil, _ completion: @escaping () -> Void
     ) {
-        let keyEvents = administration.facilities.keyEvents
-        if keyEvents.watchesRequests { keyEvents.note(Array(requests), Array(answers), as: events) }
         for (request, answer) in zip(requests, answers) {
             administration.trackedKeys.note(request, answer)
             tracking?.note(request, answer, under: session.tracking)
         }
+        let keyEvents = administration.facilities.keyEvents
+        guard keyEvents.watchesRequests else { return completion() }
+        keyEvents.note(Array(requests), Array(answers), as: events)
+        administration.pubSub.publishKeyEvents(on: plane.loop, completion)
     }
 
     private func block(for awaited: Awaited, until end: WallTime?) {
@@ -548,7 +554,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private func awaitsBlockedClients() -> Bool {
         guard blockedClient == nil, !session.isWithinCommand, session.mayHaveFed else { return false }
         return administration.lines.whenAtRest { [self, loop = plane.loop] in
-            loop.submit { if !self.isClosed, !self.isAdvancing { self.deliverOutput() } }
+            loop.submit { if !self.isClosed, !self.isAdvancing, !self.isAnnouncing { self.deliverOutput() } }
         }
     }
 
@@ -612,7 +618,9 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private func deliver(_ push: (inout CommandSession) -> Void = { _ in }) {
         guard !isClosed else { return }
         push(&session)
-        guard backlog.admitsMessage() else { return cutOff() }
+        guard backlog.admitsMessage(heldByteCount: session.buffers.heldMessageByteCount) else {
+            return cutOff()
+        }
         if !isAdvancing, !isAnnouncing { deliverOutput() }
         account.notePush()
         session.releaseMemory(above: roster.keptByteCount)

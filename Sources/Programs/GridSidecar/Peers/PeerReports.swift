@@ -1,6 +1,7 @@
 import GridCollections
 import GridCommands
 import GridIdentity
+import GridNode
 import GridReplication
 
 /// The status and subscriber counts that the other members have reported; thread-safe.
@@ -9,30 +10,39 @@ final class PeerReports: Sendable {
         var number: UInt64
         var status: ClientReport.Status
         var counts: [Topic: Int] = [:]
+        /// Whether the reports go back to one that started over.
+        var hasStart = false
+        /// Whether `counts` has every topic.
+        var isComplete = false
     }
 
-    /// The subscribers of all other members together.
+    /// The subscribers of each topic, by their members.
     private struct Totals {
-        var channels: [Topic: Int] = [:]
-        var patterns: [GlobPattern: Int] = [:]
+        var channels: [Topic: [NodeID: Int]] = [:]
+        var patterns: [GlobPattern: [NodeID: Int]] = [:]
 
-        mutating func add(_ difference: Int, to topic: Topic) {
-            func sum(_ count: Int?) -> Int? {
-                (count ?? 0) + difference > 0 ? (count ?? 0) + difference : nil
+        mutating func set(_ count: Int, of topic: Topic, at member: NodeID) {
+            func update(_ counts: inout [NodeID: Int]?) {
+                var changed = counts.take() ?? [:]
+                changed[member] = count > 0 ? count : nil
+                if !changed.isEmpty { counts = changed }
             }
-            guard topic.kind == .pattern else { return channels[topic] = sum(channels[topic]) }
-            let pattern = GlobPattern(topic.name)
-            patterns[pattern] = sum(patterns[pattern])
+            if topic.kind == .pattern {
+                update(&patterns[GlobPattern(topic.name)])
+            } else {
+                update(&channels[topic])
+            }
         }
 
-        mutating func remove(_ counts: [Topic: Int]) {
-            for (topic, count) in counts { add(-count, to: topic) }
+        mutating func remove(_ counts: [Topic: Int], of member: NodeID) {
+            for topic in counts.keys { set(0, of: topic, at: member) }
         }
     }
 
     private struct State {
         var records: [NodeID: Record] = [:]
         var totals = Totals()
+        var revision: UInt64 = 0
     }
 
     private let state = Locked(State())
@@ -42,15 +52,20 @@ final class PeerReports: Sendable {
         state.withLock { state in
             guard state.records[report.sender]?.number ?? 0 < report.number else { return false }
             let former = state.records[report.sender]?.status
+            let wasComplete = state.records[report.sender]?.isComplete
+            let hasStart = report.startsOver || state.records[report.sender]?.hasStart == true
             var counts = state.records.removeValue(forKey: report.sender)?.counts ?? [:]
-            if report.startsOver { state.totals.remove(exchange(&counts, with: [:])) }
+            if report.startsOver { state.totals.remove(exchange(&counts, with: [:]), of: report.sender) }
             for entry in report.counts {
                 guard let topic = Topic(entry) else { continue }
-                state.totals.add(entry.count - (counts[topic] ?? 0), to: topic)
+                state.totals.set(entry.count, of: topic, at: report.sender)
                 counts[topic] = entry.count > 0 ? entry.count : nil
             }
+            let isComplete = hasStart && report.isComplete
+            if isComplete != wasComplete { state.revision += 1 }
             state.records[report.sender] = Record(
-                number: report.number, status: report.status, counts: counts)
+                number: report.number, status: report.status, counts: counts, hasStart: hasStart,
+                isComplete: isComplete)
             return former != report.status
         }
     }
@@ -59,25 +74,37 @@ final class PeerReports: Sendable {
     func keep(_ members: Set<NodeID>) {
         state.withLock { state in
             for member in state.records.keys where !members.contains(member) {
-                state.totals.remove(state.records.removeValue(forKey: member)?.counts ?? [:])
+                state.totals.remove(state.records.removeValue(forKey: member)?.counts ?? [:], of: member)
+                state.revision += 1
             }
         }
     }
 
     var statuses: [NodeID: ClientReport.Status] { state.withLock { $0.records.mapValues(\.status) } }
 
-    /// How many times the other members would deliver a message to the channel.
-    func receiverCount(of channel: Topic) -> Int {
+    /// The members of which every subscriber is known.
+    var completeMembers: [NodeID] { state.withLock { $0.records.compactMap { $1.isComplete ? $0 : nil } } }
+
+    /// Rises whenever ``completeMembers`` changes.
+    var revision: UInt64 { state.withLock { $0.revision } }
+
+    /// How many times the other members would deliver a message to the channel, and which of them.
+    func countReceivers(of channel: Topic) -> (count: Int, peers: [Recipients.Peer]) {
         state.withLock { state in
-            var count = state.totals.channels[channel] ?? 0
-            guard channel.kind == .channel else { return count }
+            var counts = state.totals.channels[channel] ?? [:]
             let name = channel.name
-            for (pattern, more) in state.totals.patterns where pattern.matches(name.span) { count += more }
-            return count
+            for (pattern, more) in state.totals.patterns
+            where channel.kind == .channel && pattern.matches(name.span) {
+                counts.merge(more, uniquingKeysWith: +)
+            }
+            let peers = counts.keys.map { Recipients.Peer($0, reportNumber: state.records[$0]?.number ?? 0) }
+            return (counts.values.reduce(0, +), peers)
         }
     }
 
-    func listenerCount(of channel: Topic) -> Int { state.withLock { $0.totals.channels[channel] ?? 0 } }
+    func listenerCount(of channel: Topic) -> Int {
+        state.withLock { $0.totals.channels[channel]?.values.reduce(0, +) ?? 0 }
+    }
 
     /// The channels or patterns of a kind that have a subscriber at another member.
     func names(_ kind: Topic.Kind) -> [[UInt8]] {

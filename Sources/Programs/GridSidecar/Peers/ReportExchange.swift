@@ -20,6 +20,7 @@ final class ReportExchange: @unchecked Sendable {
     private let node: NodeDriver
     private let hub: ChannelHub
     private let reports: PeerReports
+    private let router: MessageRouter
     private let local = Locked(ClientReport.Status())
     private let hasHeardAll = Locked(false)
     private var queue = ReportQueue()
@@ -31,8 +32,8 @@ final class ReportExchange: @unchecked Sendable {
     private var plane: PlaneDriver { node.planes[0] }
 
     /// `reports` stores the reports that arrive from the other members.
-    init(of node: NodeDriver, _ hub: ChannelHub, into reports: PeerReports) {
-        (self.node, self.hub, self.reports) = (node, hub, reports)
+    init(of node: NodeDriver, _ hub: ChannelHub, into reports: PeerReports, _ router: MessageRouter) {
+        (self.node, self.hub, self.reports, self.router) = (node, hub, reports, router)
     }
 
     /// The members that have reported and are not suspected, and this node.
@@ -58,7 +59,10 @@ final class ReportExchange: @unchecked Sendable {
     func start(with status: ClientReport.Status, onChange: @escaping @Sendable () -> Void) {
         local.withLock { $0 = status }
         plane.loop.submit { self.onChange = onChange }
-        node.replica.clients.observeReports { [weak self] in self?.receive($0) }
+        node.replica.clients.observeReports { [weak self] report in
+            self?.receive(report)
+            return self?.router.lastCounted(for: report.sender) ?? 0
+        }
         node.observeOverview { [weak self] in self?.followMembers() }
         followMembers()
     }
@@ -72,6 +76,9 @@ final class ReportExchange: @unchecked Sendable {
         }
         if !isTaken { completion() }
     }
+
+    /// What the other members had counted for this node's subscribers at the last confirmation; for the first loop only.
+    var countedMessages: [DeliveryWaits.Awaited] { queue.countedMessages }
 
     /// Announces that this node is draining; `completion` runs on any thread, when the other members know it.
     func announceDraining(_ completion: @escaping @Sendable () -> Void) {
@@ -117,8 +124,10 @@ final class ReportExchange: @unchecked Sendable {
         for (member, report) in queue.takeDue(from: localID, status, hub) {
             plane.perform(.member(member, .clientReport(report))) { [self] result in
                 // A failed request is treated like a timeout.
-                let answer = (try? result.get())?.answer
-                queue.end(with: member, answer == nil ? .silent : answer == .adopted ? .taken : .unwanted)
+                let (answer, counted) = ((try? result.get())?.answer, (try? result.get())?.counted)
+                queue.end(
+                    with: member, answer == nil ? .silent : answer == .adopted ? .taken : .unwanted,
+                    counted: counted)
                 sendSoon()
             }
         }

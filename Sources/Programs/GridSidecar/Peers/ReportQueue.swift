@@ -25,6 +25,8 @@ struct ReportQueue {
         /// The ``version`` that the peer will have once it confirms the report in flight; `nil` if none is in flight.
         var sentVersion: UInt64?
         var confirmedVersion: UInt64 = 0
+        /// The last message for which the peer had counted this node's subscribers when it confirmed.
+        var counted: MessagePosition?
     }
 
     private static let maximumByteCount = 256 << 10
@@ -33,7 +35,6 @@ struct ReportQueue {
     private(set) var version: UInt64 = 1
 
     private var peers: [NodeID: Peer] = [:]
-    private var number: UInt64 = 0
 
     /// The latest version that all peers which accept reports have confirmed.
     var confirmedVersion: UInt64 {
@@ -42,6 +43,14 @@ struct ReportQueue {
 
     /// The peers that accept reports, or are assumed to until they answer; they send their own reports too.
     var listeners: [NodeID] { peers.filter { $1.latest == .taken }.map(\.key) }
+
+    /// What those peers have counted for this node's subscribers before ``confirmedVersion``.
+    var countedMessages: [DeliveryWaits.Awaited] {
+        peers.compactMap { member, peer in
+            guard peer.latest == .taken, let position = peer.counted else { return nil }
+            return DeliveryWaits.Awaited(member: member, position: position)
+        }
+    }
 
     var needsRetry: Bool { peers.values.contains(where: \.isResting) }
 
@@ -74,17 +83,17 @@ struct ReportQueue {
         let due = peers.filter { $1.isDue && $1.sentVersion == nil && !$1.isResting }.map(\.key)
         return due.compactMap { member in
             guard var peer = peers.removeValue(forKey: member) else { return nil }
-            number += 1
-            var report = ClientReport(sender: sender, number: number, status: status)
-            (report.startsOver, report.asksForAll) = (peer.startsOver, peer.asksForAll)
             if peer.startsOver { peer.topics = hub.topics }
-            var byteCount = 0
+            var (counts, byteCount) = ([ClientReport.SubscriberCount](), 0)
             let topics = Array(peer.topics.prefix(ClientReport.maximumCount))
             for topic in topics where byteCount < Self.maximumByteCount {
                 peer.topics.remove(topic)
-                report.counts.append(topic.reporting(hub.listenerCount(of: topic)))
+                counts.append(topic.reporting(hub.listenerCount(of: topic)))
                 byteCount += topic.name.count
             }
+            var report = ClientReport(sender: sender, number: hub.makeReportNumber(), status: status)
+            (report.startsOver, report.asksForAll) = (peer.startsOver, peer.asksForAll)
+            (report.counts, report.isComplete) = (counts, peer.topics.isEmpty)
             (peer.startsOver, peer.isDue) = (false, !peer.topics.isEmpty)
             peer.sentVersion = peer.isDue ? peer.confirmedVersion : version
             peers[member] = peer
@@ -92,12 +101,12 @@ struct ReportQueue {
         }
     }
 
-    mutating func end(with member: NodeID, _ outcome: Outcome) {
+    mutating func end(with member: NodeID, _ outcome: Outcome, counted: MessagePosition? = nil) {
         guard var peer = peers.removeValue(forKey: member) else { return }
         defer { peers[member] = peer }
         guard let sentVersion = peer.sentVersion.take() else { return }
         switch outcome {
-        case .taken: (peer.confirmedVersion, peer.asksForAll) = (sentVersion, false)
+        case .taken: (peer.confirmedVersion, peer.asksForAll, peer.counted) = (sentVersion, false, counted)
         // The peer has asked for a full report meanwhile, so it has begun to serve clients.
         case .unwanted where peer.startsOver: return
         case .unwanted: (peer.topics, peer.isDue) = ([], false)

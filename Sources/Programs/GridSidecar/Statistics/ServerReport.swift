@@ -272,7 +272,7 @@ struct ServerReport {
             ("sent_messages", snapshot.planes.sentMessageCount),
             ("received_messages", snapshot.planes.receivedMessageCount),
             ("skipped_messages", snapshot.planes.skippedMessageCount),
-            ("dropped_notices", snapshot.planes.droppedNoticeCount),
+            ("dropped_notices", snapshot.droppedNoticeCount),
             ("sent_batches", snapshot.planes.sentBatchCount),
             ("retried_batches", snapshot.planes.retriedBatchCount),
             ("slowed_writes", snapshot.replica.slowedWriteCount),

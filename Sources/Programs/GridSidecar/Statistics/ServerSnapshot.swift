@@ -42,6 +42,7 @@ struct ServerSnapshot: Sendable {
     /// See ``GridNode/Ownership/crashCount``.
     var crashCount = 0
     var planes: DataPlaneStatistics
+    var droppedNoticeCount: UInt64 = 0
     var commands = CommandStatistics()
     var percentiles = Percentile.standard
     var overview: NodeOverview

@@ -127,6 +127,7 @@ final class SessionHarness {
                         ?? .success(keyspace.findings(clusterQuery, at: now)))
             case .resubscribe(let changes):
                 subscriptionChanges += changes
+                session.endUnsubscribing()
             case .track(let keys):
                 trackedKeys += keys
             case .monitor:

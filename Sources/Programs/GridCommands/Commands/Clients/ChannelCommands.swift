@@ -65,7 +65,10 @@ extension ClientState {
         var effective: [SubscriptionChange] = []
         for topic in topics {
             let change = SubscriptionChange(topic: topic, isListening: isListening)
-            if subscriptions.apply(change) { effective.append(change) }
+            if subscriptions.apply(change) {
+                effective.append(change)
+                note(change)
+            }
             confirm(topic.kind, topic.name, isListening: isListening)
         }
         return effective.isEmpty ? .replied : .resubscribe(effective)
