@@ -33,7 +33,7 @@ extension Violation.Rule {
         case .value, .expiry, .monotony, .deadline, .incarnation, .drained, .bounded, .order, .conditional,
             .ownWrites, .olderValue, .presence, .content, .flush, .primaryRead, .service, .singleFlight,
             .overtakenLoad, .changes, .collectionOrder, .collectionMerge, .collectionTraffic,
-            .collectionChanges, .removalRecords, .transfers, .locks, .nearCopy, .notice, .recovery:
+            .collectionChanges, .removalRecords, .transfers, .locks, .nearCopy, .notice, .messages, .recovery:
             rawValue
         }
     }

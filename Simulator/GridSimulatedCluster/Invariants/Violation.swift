@@ -58,6 +58,7 @@ package struct Violation: Hashable, Sendable {
         case locks = "a coordinator that has ended blocks no key for longer than the write timeout"
         case nearCopy = "a near copy outlasts its owner's entry by no more than its lease"
         case notice = "a read that follows a notice sees the write before it"
+        case messages = "the messages of a member arrive once and in order, and all do in a healthy cluster"
         case recovery = "service returns to what it was after a burst or a stall"
     }
 

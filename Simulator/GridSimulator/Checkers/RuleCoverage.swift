@@ -102,7 +102,7 @@ extension Violation.Rule {
         // Only scenarios with a capacity have these.
         case .recovery: 0
         // Only scenarios with loaders have these.
-        case .singleFlight, .overtakenLoad, .changes, .notice: 0
+        case .singleFlight, .overtakenLoad, .changes, .notice, .messages: 0
         // Only scenarios with collections have these.
         case .collectionOrder, .collectionMerge, .collectionTraffic, .collectionChanges, .removalRecords,
             .transfers, .locks:

@@ -53,6 +53,7 @@ package struct Loaders: Hashable, Sendable {
         for number in 0..<announcerCount {
             NoticeClient(number, chance: world.random.stream(.loading, 2, UInt64(number))).start(in: world)
         }
+        if announcerCount > 0 { MessageClient(chance: world.random.stream(.loading, 3, 0)).start(in: world) }
     }
 }
 
