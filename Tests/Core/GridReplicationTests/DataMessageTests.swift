@@ -225,8 +225,20 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         .list(
             KeyListQuestion(placement: 1, part: .all, isThorough: false, place: 0, limit: 1, pattern: nil)),
         .count, .draw(.max), .clientAddress, .syncStatus,
-        .keyEvents(StampedSetting(stamp: .max, value: 0x1040)),
+        .keyEvents(StampedSetting(stamp: .max, value: 0x1040)), .clientReport(clientReport),
     ]
+
+    private static let clientReport: ClientReport = {
+        var status = ClientReport.Status()
+        (status.keepsAssignments, status.isHandingOver, status.dataPort, status.failoverCount) = (
+            true, true, 6380, 3
+        )
+        var report = ClientReport(sender: NodeID(name: "a", epoch: 1), number: 2, status: status)
+        var assignment = MasterAssignment(host: "10.0.0.9", master: .init(key: .max, isPlainPort: true))
+        (assignment.generation, assignment.idleSeconds, assignment.formerMasters) = (300, 59, [1, 2])
+        (report.counts, report.assignments) = ([.init(kind: 1, name: [42], count: 5)], [assignment])
+        return report
+    }()
 
     static let memberAnswers: [MemberAnswer] = {
         var page = KeyPage(isComplete: true)

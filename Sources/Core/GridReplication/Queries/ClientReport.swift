@@ -5,8 +5,9 @@ package import GridWire
 /// What a member tells another one about its service of Redis clients, whenever that changes.
 ///
 /// On the wire it is the sender as a node; the number in 64 bits; a byte of flags (1 starts over, 2 asks for all, 4 is ready, 8
-/// is draining, 16 an address follows, 128 is complete); the address; the Sentinel port and the replica port in 16 bits each; a count; and for
-/// each subscriber count its kind in 8 bits, its name as bytes, and the count.
+/// is draining, 16 an address follows, 32 keeps assignments, 64 hands over, 128 is complete); the address; the Sentinel port and
+/// the replica port in 16 bits each; a count; and for each subscriber count its kind in 8 bits, its name as bytes, and the count.
+/// With the flag 32 there follow the data port in 16 bits, the failover count in 32 bits, a count, and each ``MasterAssignment``.
 package struct ClientReport: Hashable, Sendable {
     package struct Status: Hashable, Sendable {
         /// Where clients reach it; `nil` with a Unix socket only.
@@ -14,9 +15,17 @@ package struct ClientReport: Hashable, Sendable {
         /// Its further ports at the same host; 0 for one that it does not have.
         package var sentinelPort: UInt16 = 0
         package var replicaPort: UInt16 = 0
+        /// The port that is named to Sentinel clients instead of that of the address.
+        package var dataPort: UInt16 = 0
         package var isReady = false
         /// Whether it is about to leave, and sends its clients away.
         package var isDraining = false
+        /// Whether it takes part in the exchange of ``MasterAssignment``s, which 0.4.0 does not.
+        package var keepsAssignments = false
+        /// Whether it is closing the connections of Sentinel clients, which must not learn of their next master yet.
+        package var isHandingOver = false
+        /// How often its Sentinel port was asked for a failover.
+        package var failoverCount: UInt32 = 0
 
         package init() {}
     }
@@ -38,7 +47,7 @@ package struct ClientReport: Hashable, Sendable {
     package let sender: NodeID
     /// It rises with each report of the sender, so that one which has been overtaken is ignored; see also ``NumberedMessage``.
     package let number: UInt64
-    package let status: Status
+    package private(set) var status: Status
     /// Whether the counts of earlier reports are void.
     package var startsOver = false
     /// Whether the sender knows nothing of the receiver, which then has to start over.
@@ -46,6 +55,8 @@ package struct ClientReport: Hashable, Sendable {
     /// Whether no counts are left for the next report; earlier releases do not say so.
     package var isComplete = false
     package var counts: [SubscriberCount] = []
+    /// Those that have changed, or all if the report starts over.
+    package var assignments: [MasterAssignment] = []
 
     package init(sender: NodeID, number: UInt64, status: Status) {
         (self.sender, self.number, self.status) = (sender, number, status)
@@ -57,10 +68,11 @@ extension WireWriter {
         let status = report.status
         let flags = [
             report.startsOver, report.asksForAll, status.isReady, status.isDraining, status.address != nil,
+            status.keepsAssignments, status.isHandingOver, report.isComplete,
         ]
         write(report.sender)
         write(report.number)
-        write(flags.reversed().reduce(UInt8(0)) { $0 << 1 | ($1 ? 1 : 0) } | (report.isComplete ? 128 : 0))
+        write(flags.reversed().reduce(UInt8(0)) { $0 << 1 | ($1 ? 1 : 0) })
         if let address = status.address { write(address) }
         write(status.sentinelPort)
         write(status.replicaPort)
@@ -69,6 +81,12 @@ extension WireWriter {
             write(entry.kind)
             writeCountedBytes(entry.name.span)
             writeCount(entry.count)
+        }
+        if status.keepsAssignments {
+            write(status.dataPort)
+            write(status.failoverCount)
+            writeCount(report.assignments.count)
+            for assignment in report.assignments { write(assignment) }
         }
     }
 }
@@ -80,6 +98,7 @@ extension ClientReport {
         )
         var status = ClientReport.Status()
         (status.isReady, status.isDraining) = (flags & 4 != 0, flags & 8 != 0)
+        (status.keepsAssignments, status.isHandingOver) = (flags & 32 != 0, flags & 64 != 0)
         if flags & 16 != 0 { status.address = try reader.readNodeAddress() }
         (status.sentinelPort, status.replicaPort) = (try reader.readUInt16(), try reader.readUInt16())
         var report = ClientReport(sender: sender, number: number, status: status)
@@ -90,6 +109,13 @@ extension ClientReport {
             let name = [UInt8](copying: try reader.readCountedBytes("channel", maximum: Int(UInt32.max)))
             let count = try reader.readCount(of: "subscribers", maximum: Int(UInt32.max))
             report.counts.append(ClientReport.SubscriberCount(kind: kind, name: name, count: count))
+        }
+        if status.keepsAssignments {
+            report.status.dataPort = try reader.readUInt16()
+            report.status.failoverCount = try reader.readUInt32()
+            for _ in 0..<(try reader.readCount(of: "assignments", maximum: MasterAssignment.maximumCount)) {
+                report.assignments.append(try MasterAssignment.read(from: &reader))
+            }
         }
         return report
     }
