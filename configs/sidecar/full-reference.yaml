@@ -409,6 +409,12 @@ resp:
   # commas, such as 'mymaster'.
   sentinel_names: [mymaster]
 
+  # Listen address that Sentinels name to their clients instead of resp.bind_addr, where the node
+  # calls itself a replica unless it is the client's master; off disables it, and port 0 picks a
+  # free port.
+  # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
+  sentinel_data_addr: off
+
   # Second listen address for Redis clients, where the node calls itself a replica, so that cluster
   # clients can read in their zone; off disables it, and port 0 picks a free port.
   # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.

@@ -178,6 +178,8 @@ extension SidecarConfiguration {
         /// The setting `resp.sentinel_addr`; `nil` when no clients of Sentinel are served.
         package var sentinelAddress: NodeAddress?
         package var sentinelNames = ["mymaster"]
+        /// The setting `resp.sentinel_data_addr`.
+        package var sentinelDataAddress: NodeAddress?
         /// The setting `resp.replica_addr`.
         package var replicaAddress: NodeAddress?
         /// The settings below `resp.tls`; empty when clients do not speak TLS.

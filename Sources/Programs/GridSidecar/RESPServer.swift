@@ -27,6 +27,8 @@ package final class RESPServer: ClientPort {
     private struct Endpoint: Sendable {
         let dialect: ClientDialect
         let isReplicaPort: Bool
+        /// What the port is to Sentinel clients; `nil` if none come to it.
+        let sentinelPort: MasterRegister.Port?
         let openedAt = SystemClock().monotonic
         /// As `CLIENT LIST` shows it.
         let address: String
@@ -48,6 +50,7 @@ package final class RESPServer: ClientPort {
     private let unixListener: TCPListener?
     private let memcachedListener: TCPListener?
     private let sentinelListener: TCPListener?
+    private let sentinelDataListener: TCPListener?
     private let replicaListener: TCPListener?
     private let counters: ServerCounters
     private let users: UserDirectory?
@@ -83,6 +86,7 @@ package final class RESPServer: ClientPort {
         listener = try claim(configuration.bindAddress)
         memcachedListener = try claim(configuration.memcachedAddress)
         sentinelListener = try claim(configuration.sentinelAddress)
+        sentinelDataListener = try claim(configuration.sentinelDataAddress)
         replicaListener = try claim(configuration.replicaAddress)
         unixListener = try configuration.unixSocketPath.map { path throws(SocketError) in
             try TCPListener(bindingPath: path, mode: configuration.unixSocketMode)
@@ -96,10 +100,14 @@ package final class RESPServer: ClientPort {
 
     package var sentinelAddress: NodeAddress? { sentinelListener?.boundAddress }
 
+    package var sentinelDataAddress: NodeAddress? { sentinelDataListener?.boundAddress }
+
     package var replicaAddress: NodeAddress? { replicaListener?.boundAddress }
 
     /// Whether Sentinel or Redis Cluster clients can be redirected to another node, which takes them a moment.
-    package var redirectsClients: Bool { configuration.session.isCluster || sentinelListener != nil }
+    package var redirectsClients: Bool { configuration.session.isCluster || servesSentinelClients }
+
+    private var servesSentinelClients: Bool { sentinelListener != nil || sentinelDataListener != nil }
 
     /// `nil` before the start.
     package var traffic: (any TrafficSource)? { started.withLock { $0 }?.facilities.recorder }
@@ -161,7 +169,7 @@ package final class RESPServer: ClientPort {
         let loop = node.loops[0]
         let isTaken = loop.submit { [self] in
             do throws(SocketError) {
-                for case let listener? in [listener, unixListener, replicaListener] {
+                for case let listener? in [listener, unixListener, sentinelDataListener, replicaListener] {
                     try open(listener, for: .redis, on: loop, administration)
                 }
                 if let memcachedListener {
@@ -182,27 +190,31 @@ package final class RESPServer: ClientPort {
         var status = ClientReport.Status()
         status.address = administration.node.replica.clients.address
         (status.sentinelPort, status.replicaPort) = (sentinelAddress?.port ?? 0, replicaAddress?.port ?? 0)
-        administration.exchange.start(with: status) { [weak sentinel = administration.sentinel] in
-            sentinel?.announceSwitches()
+        (status.dataPort, status.keepsAssignments) = (sentinelDataAddress?.port ?? 0, true)
+        administration.sentinel.start()
+        administration.exchange.start(with: status) { [weak administration] in
+            administration?.sentinel.followMembers()
+            administration?.handover.followMembers()
         }
         administration.facilities.routing.answerSentinelClients { [weak sentinel = administration.sentinel] in
             sentinel?.view(for: $0)
+        } master: { [weak sentinel = administration.sentinel] in
+            sentinel?.master(ofDemoted: $0)
         }
     }
 
     /// Sends the clients of Sentinel and of Redis Cluster to other nodes, because this one is about to leave.
-    ///
-    /// The other members learn it first, so that a client which asks them is not sent back.
     package func beginDraining() async {
-        guard let administration = started.withLock({ $0 }) else { return }
-        let directory = administration.directory
-        let slots = configuration.session.isCluster ? directory.topology?.localSlots : nil
-        await withCheckedContinuation { continuation in
-            administration.exchange.announceDraining { continuation.resume() }
-        }
-        guard let slots else { return }
-        administration.facilities.routing.begin(
-            ClientRouting.Drain(of: slots) { [weak directory] in directory?.successor(for: $0) })
+        guard let drain = started.withLock({ $0 })?.drain else { return }
+        await withCheckedContinuation { continuation in drain.beginStopping { continuation.resume() } }
+    }
+
+    /// Does the same for an operator, or undoes it; from any thread.
+    package func setDrained(_ isDrained: Bool) { started.withLock { $0 }?.drain.setDrained(isDrained) }
+
+    private func sentinelPort(of listener: TCPListener) -> MasterRegister.Port? {
+        if listener === self.listener { return servesSentinelClients ? .plain : nil }
+        return listener === sentinelListener ? .sentinel : listener === sentinelDataListener ? .data : nil
     }
 
     private func open(
@@ -213,6 +225,7 @@ package final class RESPServer: ClientPort {
         let path = listener === unixListener ? configuration.unixSocketPath : nil
         let endpoint = Endpoint(
             dialect: dialect, isReplicaPort: listener === replicaListener,
+            sentinelPort: sentinelPort(of: listener),
             address: path.map { "\($0):0" } ?? listener.boundAddress.description,
             isLocal: path != nil,
             credentials: path == nil ? credentials : nil)
@@ -226,7 +239,9 @@ package final class RESPServer: ClientPort {
     /// Existing connections stay open until the node stops accepting requests.
     package func stopAccepting(on node: NodeDriver) {
         node.loops[0].submit { [self] in
-            for listener in [listener, unixListener, memcachedListener, replicaListener] { listener?.close() }
+            for listener in [
+                listener, unixListener, memcachedListener, sentinelDataListener, replicaListener,
+            ] { listener?.close() }
         }
         for roster in started.withLock({ $0 })?.rosters ?? [] {
             roster.loop.submit { roster.dismissAll { !node.replica.acceptsRequests } }
@@ -238,10 +253,7 @@ package final class RESPServer: ClientPort {
         _ socket: AcceptedSocket, at endpoint: Endpoint, on loop: EventLoop,
         _ administration: Administration
     ) {
-        if endpoint.dialect != .sentinel, SystemClock().monotonic < endpoint.openedAt + Self.joinTimeout,
-            case let replica = administration.node.replica,
-            replica.ownership.localIndex == nil || !replica.servesUsers
-        {
+        if mustWait(socket, at: endpoint, administration) {
             _ = loop.schedule(after: .milliseconds(10)) { [self] isDue in
                 if isDue { receive(socket, at: endpoint, on: loop, administration) }
             }
@@ -258,6 +270,7 @@ package final class RESPServer: ClientPort {
             remoteAddress: endpoint.isLocal ? endpoint.address : socket.remoteAddress?.description ?? "?:0",
             localAddress: endpoint.address,
             openedAt: SystemClock().wall)
+        if let port = endpoint.sentinelPort { administration.sentinel.admit(client, at: port, in: roster) }
         var configuration = configuration
         configuration.session.dialect = endpoint.dialect
         configuration.session.isReplicaPort = endpoint.isReplicaPort
@@ -269,6 +282,22 @@ package final class RESPServer: ClientPort {
                 counters: counters, onEvent: onEvent)
         }
         if !isTaken { counters.clientLeft() }
+    }
+
+    /// Whether a new client is not served yet, because the node is joining or hands the client's host over.
+    private func mustWait(_ socket: AcceptedSocket, at endpoint: Endpoint, _ administration: Administration)
+        -> Bool
+    {
+        guard endpoint.dialect != .sentinel else { return false }
+        if SystemClock().monotonic < endpoint.openedAt + Self.joinTimeout {
+            let replica = administration.node.replica
+            if replica.ownership.localIndex == nil || !replica.servesUsers { return true }
+            // The role towards a Sentinel client follows from the assignments, which the peers send.
+            if endpoint.sentinelPort != nil, !administration.exchange.isInformed { return true }
+        }
+        return endpoint.sentinelPort.map {
+            administration.handover.holdsBack(socket.remoteAddress?.host ?? "", at: $0)
+        } ?? false
     }
 
     /// Rejects a client that exceeds the limit, with the error that Redis or memcached would send.

@@ -16,6 +16,8 @@ package struct RESPServerConfiguration: Hashable, Sendable {
     /// Where clients of Sentinel connect, if any are served, and the names by which they may ask for a master.
     package var sentinelAddress: NodeAddress?
     package var sentinelNames = ["mymaster"]
+    /// Where the Sentinels send their clients, if not to ``bindAddress``.
+    package var sentinelDataAddress: NodeAddress?
     /// Where the node serves Redis clients under the role of a replica, if it does.
     package var replicaAddress: NodeAddress?
     /// Whether clients have to speak TLS.

@@ -218,6 +218,9 @@ struct Daemon {
                 if let address = server.sentinelAddress {
                     log.write(LogEvent(.info, "sentinel.listening").with("address", address))
                 }
+                if let address = server.sentinelDataAddress {
+                    log.write(LogEvent(.info, "sentinel_data.listening").with("address", address))
+                }
                 if let address = server.replicaAddress {
                     log.write(LogEvent(.info, "replica.listening").with("address", address))
                 }
@@ -281,7 +284,8 @@ struct Daemon {
                 log.level = level
                 return true
             },
-            end: { ordered.yield(.end(.operator(isRestart: $0))) })
+            end: { ordered.yield(.end(.operator(isRestart: $0))) },
+            setDrained: { [server] in server?.setDrained($0) })
         return AdministeredNode(
             cache: cache, driver: node, clients: server, version: programVersion, controls: controls
         ) {

@@ -54,6 +54,7 @@ extension SidecarConfiguration {
         server.unixSocketMode = resp.unixSocketMode
         server.memcachedAddress = resp.memcachedAddress
         (server.sentinelAddress, server.sentinelNames) = (resp.sentinelAddress, resp.sentinelNames)
+        server.sentinelDataAddress = resp.sentinelDataAddress
         server.replicaAddress = resp.replicaAddress
         server.maximumBacklogByteCount = resp.maximumBacklogInMebibytes << 20
         server.keyEvents = KeyEventSelection(resp.keyEvents) ?? []

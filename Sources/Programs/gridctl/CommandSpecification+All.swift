@@ -123,8 +123,8 @@ extension CommandSpecification {
                 Option(
                     "--wait", "SECONDS", "Seconds to wait for Redis clients to disconnect (default: 0).")
             ],
-            "Marks a node as not ready, so that load balancers send it no new traffic. The node keeps "
-                + "serving requests and keeps its slots."
+            "Marks a node as not ready, so that load balancers send it no new traffic, and sends "
+                + "Sentinel and cluster clients to other nodes. The node keeps serving requests and keeps its slots."
         ) { arguments throws(CommandProblem) in try NodeCommand(arguments).drain(arguments) },
         CommandSpecification("resume", ofNode, "Marks a drained node as ready again.") {
             arguments throws(CommandProblem) in try NodeCommand(arguments).resume()

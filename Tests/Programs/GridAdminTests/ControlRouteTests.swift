@@ -10,6 +10,7 @@ struct ControlRouteTests {
         let level = Locked("info")
         let isEnding = Locked(false)
         let isRestarting = Locked(false)
+        let isDrained = Locked(false)
 
         var controls: ProgramControls {
             ProgramControls(
@@ -22,7 +23,8 @@ struct ControlRouteTests {
                 end: { isRestart in
                     self.isEnding.withLock { $0 = true }
                     self.isRestarting.withLock { $0 = isRestart }
-                })
+                },
+                setDrained: { isDrained in self.isDrained.withLock { $0 = isDrained } })
         }
     }
 
@@ -38,10 +40,10 @@ struct ControlRouteTests {
     func drain() {
         let answer = String(decoding: ask("PUT", "/v1/drain").body, as: UTF8.self)
         #expect(answer.contains(#""is_drained": true"#) && answer.contains(#""clients": 7"#))
-        #expect(readiness.isDrained)
+        #expect(readiness.isDrained && program.isDrained.withLock { $0 })
 
         #expect(ask("DELETE", "/v1/drain").status == .ok)
-        #expect(!readiness.isDrained)
+        #expect(!readiness.isDrained && !program.isDrained.withLock { $0 })
     }
 
     @Test("The level of the log is read and set, and a level that is none changes nothing")

@@ -14,8 +14,9 @@ struct ControlRoute {
     func response(to request: HTTPRequest) -> HTTPResponse {
         switch (request.path, request.method) {
         case ("/v1/drain", "GET"): break
-        case ("/v1/drain", "PUT"): readiness.isDrained = true
-        case ("/v1/drain", "DELETE"): readiness.isDrained = false
+        case ("/v1/drain", "PUT"), ("/v1/drain", "DELETE"):
+            readiness.isDrained = request.method == "PUT"
+            controls.setDrained(request.method == "PUT")
         case ("/v1/log-level", "GET"): return .text(.ok, controls.logLevel())
         case ("/v1/log-level", "PUT"): return setLogLevel(to: request.body)
         case ("/v1/leave", "PUT"):

@@ -12,11 +12,13 @@ struct DrainRedirection: Sendable {
     private var redirected: (slot: KeySlot, until: WallTime)?
     /// The requests for slots of this node, minus twice those for others.
     private var evidence = 0
+    private var drainNumber = 0
 
     /// Returns whether to redirect a request for `slot`; `isLast` means that the client has sent nothing after it.
     mutating func redirects(
         _ slot: KeySlot, of drain: ClientRouting.Drain, isLast: Bool, isClusterClient: Bool, at now: WallTime
     ) -> Bool {
+        if exchange(&drainNumber, with: drain.number) != drain.number { (redirected, evidence) = (nil, 0) }
         if let redirected { return redirected.slot == slot && now < redirected.until }
         evidence += drain.slots.contains(slot) ? 1 : -2
         guard isLast, isClusterClient || evidence > 0 && drain.slots.contains(slot) else { return false }

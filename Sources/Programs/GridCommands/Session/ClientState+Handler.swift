@@ -8,7 +8,7 @@ extension ClientState {
             if configuration.dialect == .memcached {
                 return try memcachedHandler(of: request, for: &self)
             }
-            // The Sentinel port reveals only addresses, so every authenticated user may run all its commands.
+            // The Sentinel port reveals only addresses, so every authenticated user may run its commands; `FAILOVER` checks itself.
             guard isRestricted, configuration.dialect != .sentinel || user == nil else {
                 return try table.handler(of: request, noting: &latestCommand)
             }

@@ -294,6 +294,8 @@ extension AdministrativeAnswer {
             }
         case .cluster(let topology, let form):
             topology.write(as: form, to: &writer)
+        case .sentinel(let view, let form):
+            view.write(as: form, to: &writer)
         case .begunSaving:
             writer.writeSimpleString("Background saving started")
         case .done:

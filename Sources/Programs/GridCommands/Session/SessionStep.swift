@@ -1,5 +1,6 @@
 package import GridCollections
 package import GridDeterminism
+package import GridIdentity
 package import GridReplication
 import GridStore
 
@@ -70,9 +71,13 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case countPatterns
     /// Who owns which keys; answered by ``AdministrativeAnswer/cluster(_:as:)``.
     case describeCluster(as: ClusterTopology.Form)
+    /// The master of a client of the Sentinel port; answered by ``AdministrativeAnswer/sentinel(_:as:)``.
+    case findMaster(host: String, as: SentinelView.Form)
+    /// Move all Sentinel clients to their preferred masters; answered by ``AdministrativeAnswer/done``.
+    case spreadClients
     /// Statistics as the lines of `INFO`, for these sections in lower case, or the default ones when there are none;
     /// answered by ``AdministrativeAnswer/text(_:)``.
-    case describe(sections: [String], asReplica: Bool = false)
+    case describe(sections: [String], asReplicaOf: NodeAddress? = nil)
     /// The figures that clients of memcached ask for; answered by ``AdministrativeAnswer/settings(_:)``.
     case listStatistics
     /// Reset the reported statistics to zero; answered by ``AdministrativeAnswer/done``.
@@ -105,6 +110,7 @@ package enum AdministrativeAnswer: Hashable, Sendable {
     case names([[UInt8]])
     case counts([NamedCount])
     case cluster(ClusterTopology, as: ClusterTopology.Form)
+    case sentinel(SentinelView, as: SentinelView.Form)
     case done
     /// The client gets no reply.
     case silent

@@ -21,6 +21,11 @@ extension Setting {
             "resp.sentinel_names", \.resp.sentinelNames, .masterNames,
             "Master names that Sentinel clients may ask for; use the same on all nodes."),
         Setting(
+            "resp.sentinel_data_addr", \.resp.sentinelDataAddress, .optionalAddress,
+            "Listen address that Sentinels name to their clients instead of resp.bind_addr, where the node calls "
+                + "itself a replica unless it is the client's master; off disables it, and port 0 picks a free port."
+        ),
+        Setting(
             "resp.replica_addr", \.resp.replicaAddress, .optionalAddress,
             "Second listen address for Redis clients, where the node calls itself a replica, so that cluster "
                 + "clients can read in their zone; off disables it, and port 0 picks a free port."),

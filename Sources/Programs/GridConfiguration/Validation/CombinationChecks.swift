@@ -92,6 +92,7 @@ struct CombinationChecks {
             ("resp.bind_addr", configuration.resp.bindAddress),
             ("resp.memcached_addr", configuration.resp.memcachedAddress),
             ("resp.sentinel_addr", configuration.resp.sentinelAddress),
+            ("resp.sentinel_data_addr", configuration.resp.sentinelDataAddress),
             ("resp.replica_addr", configuration.resp.replicaAddress),
         ]
     }

@@ -21,6 +21,8 @@ final class Administration: Sendable {
     let exchange: ReportExchange
     let pubSub: PubSub
     let sentinel: SentinelService
+    let handover: Handover
+    let drain: NodeDrain
     let trackedKeys: TrackedKeys
     let directory: ClusterDirectory
     let facilities: ClientFacilities
@@ -60,6 +62,8 @@ final class Administration: Sendable {
             of: facilities.keyEvents, on: node, router,
             directory: configuration.session.isCluster ? directory : nil)
         pubSub = PubSub(of: node, channels, router, exchange, keyEvents: keyEvents)
+        handover = Handover(sentinel, exchange, on: node.planes[0].loop)
+        drain = NodeDrain(handover, configuration.session.isCluster ? directory : nil, facilities.routing)
         rosters = node.planes.map {
             ConnectionRoster(
                 on: $0.loop, of: node.planes.count, within: node.bufferBudget, traffic: counters.addLoop())
@@ -149,14 +153,20 @@ final class Administration: Sendable {
             directory.findTopology(on: plane) { topology in
                 completion(topology.map { .cluster($0, as: form) } ?? .failed(.notReady))
             }
-        case .describe(let sections, let asReplica):
+        case .findMaster(let host, let form):
+            sentinel.findMaster(for: host) { view in
+                self.finish(on: loop) { completion(.sentinel(view, as: form)) }
+            }
+        case .spreadClients:
+            handover.requestFailover { self.finish(on: loop) { completion(.done) } }
+        case .describe(let sections, let master):
             addPlanes(from: 0, to: DataPlaneStatistics()) { planes in
                 self.finish(on: loop) {
                     var snapshot = self.snapshot(planes: planes)
                     snapshot.zone = self.configuration.session.zone
                     snapshot.droppedNoticeCount =
                         self.node.replica.publications.droppedCount + self.facilities.keyEvents.droppedCount
-                    if asReplica { snapshot.master = self.node.replica.clients.address }
+                    snapshot.master = master
                     completion(.text(ServerReport(snapshot).text(ofSections: sections)))
                 }
             }

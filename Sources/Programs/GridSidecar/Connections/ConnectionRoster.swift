@@ -16,6 +16,9 @@ final class ConnectionRoster: @unchecked Sendable {
     /// The shortest delay before paused connections are resumed, so that many of them cannot keep the loop busy rechecking.
     private static let minimumPause = Duration.milliseconds(10)
 
+    /// How many times a connection that is sent away may be found busy, at intervals of 5 ms, before its input is cut off.
+    private static let maximumBusyCount = 20
+
     let loop: EventLoop
     let traffic: LoopTraffic
     let budget: BufferBudget
@@ -133,6 +136,19 @@ final class ConnectionRoster: @unchecked Sendable {
         }
         // The polling ends when the loop stops.
         _ = loop.schedule(after: .milliseconds(5)) { [self] in if $0 { dismissAll(when: isClosing) } }
+    }
+
+    /// Closes these connections, each at a pause of its client if there soon is one.
+    ///
+    /// A client resends a whole pipeline if it misses some of the replies, so the end should not fall within one.
+    func sendAway(_ ids: [Int64], busyCount: Int = 0) {
+        let isUrgent = busyCount == Self.maximumBusyCount
+        for id in ids { connections[id]?.sendAway(isUrgent: isUrgent) }
+        let busy = ids.filter { connections[$0] != nil }
+        guard !busy.isEmpty, !isUrgent else { return }
+        _ = loop.schedule(after: .milliseconds(5)) { [self] in
+            if $0 { sendAway(busy, busyCount: busyCount + 1) }
+        }
     }
 
     func connection(withID id: Int64) -> RESPConnection? { connections[id] }

@@ -27,11 +27,13 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     // happens on the loop's thread, as the stream checks.
     // The properties on the hot path skip exclusivity checks. That is safe because nothing that the session calls re-enters this object.
 
-    private enum Ending {
+    private enum Ending: Equatable {
         /// The client has killed its own connection.
         case afterReply
         /// The client will send nothing more.
         case afterRequests
+        /// The client is sent away as soon as it has no request here or, if it is urgent, none that has been read.
+        case move(isUrgent: Bool)
     }
 
     /// Larger replies are handed to the stream whole, which sends them over several iterations.
@@ -103,6 +105,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     ) {
         // This fails if the client has already disconnected, which needs no report.
         guard let stream = try? TCPStream.adopt(socket, on: plane.loop, securedBy: tls) else {
+            administration.sentinel.clients.remove(client.id)
             return counters.clientLeft()
         }
         let connection = RESPConnection(
@@ -258,6 +261,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         quarantine.take()?.cancel()
         roster.turns.remove(claim)
         roster.remove(self)
+        administration.sentinel.clients.remove(id)
         feeds.close(after: session.stopListening(), unannounced: unannounced)
         tracking.take()?.end()
         blockedClient.take()?.end()
@@ -322,6 +326,13 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             !session.isWithinCommand, session.bufferedByteCount == 0
         else { return }
         end()
+    }
+
+    /// Closes the connection once every request that was executed has its reply.
+    func sendAway(isUrgent: Bool) {
+        guard ending == nil || ending == .move(isUrgent: false) else { return }
+        ending = .move(isUrgent: isUrgent)
+        advance()
     }
 
     private func evict(limitInBytes: Int) {
@@ -405,6 +416,12 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     /// Begins to close the connection if its ``ending`` is due; returns whether it has.
     @inline(never)
     private func endsNow() -> Bool {
+        if case .move(let isUrgent) = ending, blockedClient?.isAsleep != true {
+            guard !isAwaitingDrain, !session.isWithinCommand, !session.hasRequestsUnderWay,
+                !session.slice.isOver,
+                isUrgent || session.bufferedByteCount == 0 && !stream.hasWaitingInput
+            else { return false }
+        }
         guard ending == .afterRequests else {
             end()
             return true
@@ -680,7 +697,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
                 ? session.bufferedByteCount > 0
                 : (session.isAwaitingAnswer || session.isPostponed)
                     && session.bufferedByteCount > inputHighWaterByteCount
-        let mustPause = quarantine?.isFull ?? isBehind || !isAdmitted
+        let mustPause = quarantine?.isFull ?? (isBehind || ending == .move(isUrgent: true)) || !isAdmitted
         guard mustPause != isReadingPaused else { return }
         isReadingPaused = mustPause
         if mustPause { stream.pauseReading() } else { stream.resumeReading() }

@@ -15,6 +15,14 @@ import GridRuntime
 final class ReportExchange: @unchecked Sendable {
     // `@unchecked Sendable`: the variables are used on the first loop only.
 
+    /// The table of Sentinel clients' masters, whose entries travel in the reports.
+    struct Assignments: Sendable {
+        /// Returns the entries of these hosts, or all.
+        var list: @Sendable (_ hosts: Set<String>?) -> [MasterAssignment] = { _ in [] }
+        /// Runs on any thread, before the sender gets its answer.
+        var merge: @Sendable ([MasterAssignment]) -> Void = { _ in }
+    }
+
     private static let retryInterval = Duration.seconds(1)
 
     private let node: NodeDriver
@@ -23,6 +31,7 @@ final class ReportExchange: @unchecked Sendable {
     private let router: MessageRouter
     private let local = Locked(ClientReport.Status())
     private let hasHeardAll = Locked(false)
+    private let assignments = Locked(Assignments())
     private var queue = ReportQueue()
     private var waiters = Queue<(version: UInt64, completion: @Sendable () -> Void)>()
     private var onChange: @Sendable () -> Void = {}
@@ -42,6 +51,14 @@ final class ReportExchange: @unchecked Sendable {
         var statuses = reports.statuses.filter { alive.contains($0.key) }
         statuses[localID] = status
         return statuses
+    }
+
+    /// The members that are not suspected, and whose first report is still to come; use it on the first loop.
+    var unheardMembers: [NodeID] {
+        let (possible, heard) = (Set(queue.possibleListeners), reports.statuses)
+        return node.overview.members.filter { $0.state == .alive }.map(\.id).filter {
+            possible.contains($0) && heard[$0] == nil
+        }
     }
 
     var status: ClientReport.Status { local.withLock { $0 } }
@@ -80,16 +97,28 @@ final class ReportExchange: @unchecked Sendable {
     /// What the other members had counted for this node's subscribers at the last confirmation; for the first loop only.
     var countedMessages: [DeliveryWaits.Awaited] { queue.countedMessages }
 
-    /// Announces that this node is draining; `completion` runs on any thread, when the other members know it.
-    func announceDraining(_ completion: @escaping @Sendable () -> Void) {
-        local.withLock { $0.isDraining = true }
-        announce([]) { [self] in
-            plane.loop.submit { self.onChange() }
-            completion()
+    func carry(_ table: Assignments) { assignments.withLock { $0 = table } }
+
+    /// Announces the assignments of these hosts together with a change of this node's status.
+    ///
+    /// `completion` runs on any thread, when the other members know both.
+    func announce(
+        hosts: [String], changing change: (@Sendable (inout ClientReport.Status) -> Void)? = nil,
+        _ completion: @escaping @Sendable () -> Void = {}
+    ) {
+        let isTaken = plane.loop.submit { [self] in
+            queue.noteChange(hosts: hosts)
+            waiters.append((queue.version, completion))
+            sendSoon()
+            guard let change else { return }
+            local.withLock { change(&$0) }
+            onChange()
         }
+        if !isTaken { completion() }
     }
 
     private func receive(_ report: ClientReport) {
+        if !report.assignments.isEmpty { assignments.withLock { $0 }.merge(report.assignments) }
         guard reports.receive(report) || report.asksForAll else { return }
         plane.loop.submit { [self] in
             if report.asksForAll { queue.startOver(with: report.sender) }
@@ -121,7 +150,8 @@ final class ReportExchange: @unchecked Sendable {
     }
 
     private func send() {
-        for (member, report) in queue.takeDue(from: localID, status, hub) {
+        let list = assignments.withLock { $0 }.list
+        for (member, report) in queue.takeDue(from: localID, status, hub, assignments: list) {
             plane.perform(.member(member, .clientReport(report))) { [self] result in
                 // A failed request is treated like a timeout.
                 let (answer, counted) = ((try? result.get())?.answer, (try? result.get())?.counted)

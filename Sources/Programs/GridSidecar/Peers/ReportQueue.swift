@@ -16,6 +16,8 @@ struct ReportQueue {
 
     private struct Peer {
         var topics: Set<Topic> = []
+        /// The client hosts whose assignments have changed.
+        var hosts: Set<String> = []
         var startsOver = true
         var asksForAll = true
         var isDue = true
@@ -52,18 +54,22 @@ struct ReportQueue {
         }
     }
 
+    /// The ``listeners``, and the peers that are silent.
+    var possibleListeners: [NodeID] { peers.filter { $1.latest != .unwanted }.map(\.key) }
+
     var needsRetry: Bool { peers.values.contains(where: \.isResting) }
 
     mutating func setPeers(_ members: Set<NodeID>) {
         peers = Dictionary(uniqueKeysWithValues: members.map { ($0, peers[$0] ?? Peer()) })
     }
 
-    /// Records a change of the status, or of the subscriber counts of these topics.
-    mutating func noteChange(of topics: [Topic] = []) {
+    /// Records a change of the status, of the subscriber counts of these topics, or of the assignments of these hosts.
+    mutating func noteChange(of topics: [Topic] = [], hosts: [String] = []) {
         version += 1
         for index in peers.indices where peers.values[index].latest != .unwanted {
             peers.values[index].isDue = true
             if !peers.values[index].startsOver { peers.values[index].topics.formUnion(topics) }
+            if !peers.values[index].startsOver { peers.values[index].hosts.formUnion(hosts) }
         }
     }
 
@@ -77,7 +83,10 @@ struct ReportQueue {
     mutating func retry() { for index in peers.indices { peers.values[index].isResting = false } }
 
     /// The reports to send now; ``end(with:_:)`` has to follow for each.
-    mutating func takeDue(from sender: NodeID, _ status: ClientReport.Status, _ hub: ChannelHub)
+    mutating func takeDue(
+        from sender: NodeID, _ status: ClientReport.Status, _ hub: ChannelHub,
+        assignments: (_ hosts: Set<String>?) -> [MasterAssignment] = { _ in [] }
+    )
         -> [(member: NodeID, report: ClientReport)]
     {
         let due = peers.filter { $1.isDue && $1.sentVersion == nil && !$1.isResting }.map(\.key)
@@ -94,6 +103,8 @@ struct ReportQueue {
             var report = ClientReport(sender: sender, number: hub.makeReportNumber(), status: status)
             (report.startsOver, report.asksForAll) = (peer.startsOver, peer.asksForAll)
             (report.counts, report.isComplete) = (counts, peer.topics.isEmpty)
+            report.assignments = assignments(peer.startsOver ? nil : peer.hosts)
+            peer.hosts = []
             (peer.startsOver, peer.isDue) = (false, !peer.topics.isEmpty)
             peer.sentVersion = peer.isDue ? peer.confirmedVersion : version
             peers[member] = peer

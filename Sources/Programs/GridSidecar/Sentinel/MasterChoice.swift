@@ -1,10 +1,10 @@
 import GridDeterminism
 import GridIdentity
 
-/// Picks the node that the Sentinel port names to a client.
+/// Picks the master for a client host that has none, or has lost it.
 ///
-/// The choice depends only on the client's address and on the candidates, so all nodes name the same one. Clients such as
-/// Redisson ask another Sentinel each time, and would otherwise keep switching masters.
+/// The choice depends only on the client's address and on the candidates, so Sentinels that are asked at once name the same node.
+/// It must stay that of 0.4.0, whose Sentinels choose anew for every question.
 struct MasterChoice {
     struct Candidate: Hashable {
         let node: NodeID
@@ -49,7 +49,7 @@ struct MasterChoice {
     }
 
     /// Without the brackets of IPv6, and without the prefix that an IPv4 client has at an IPv6 socket.
-    private static func bare(_ host: String) -> String {
+    static func bare(_ host: String) -> String {
         let inner = host.filter { $0 != "[" && $0 != "]" }
         return inner.hasPrefix("::ffff:") ? String(inner.dropFirst(7)) : inner
     }

@@ -168,7 +168,7 @@ final class SessionHarness {
         case .publish, .countPatterns, .tellLatestSave, .tellFrequency: return .count(0)
         case .listChannels: return .names([])
         case .countListeners(let topics): return .counts(topics.map { .init(name: $0.name, count: 0) })
-        case .describeCluster: return .failed(.notReady)
+        case .describeCluster, .findMaster, .spreadClients: return .failed(.notReady)
         case .removeAllEntries:
             keyspace.removeAll()
             return .done

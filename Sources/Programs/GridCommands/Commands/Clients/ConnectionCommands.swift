@@ -128,7 +128,7 @@ extension CommandTable {
             isSentinel ? "sentinel" : client.configuration.isCluster ? "cluster" : "standalone")
         if !isSentinel {
             client.reply.writeBulk("role")
-            client.reply.writeBulk(client.configuration.isReplicaPort ? "replica" : "master")
+            client.reply.writeBulk(client.reportedMaster == nil ? "master" : "replica")
         }
         client.reply.writeBulk("modules")
         client.reply.beginArray(count: 0)

@@ -3,14 +3,14 @@ private import GridCollections
 // COMMAND and its subcommands, which describe the command table.
 extension CommandTable {
     static func describeAllCommands(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        let commands = standard.commands
+        let commands = client.describedTable.commands
         client.reply.beginArray(count: commands.count)
         for command in commands { client.reply.write(command) }
         return .replied
     }
 
     static func countCommands(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        client.reply.writeInteger(Int64(standard.commands.count))
+        client.reply.writeInteger(Int64(client.describedTable.commands.count))
         return .replied
     }
 
@@ -25,7 +25,7 @@ extension CommandTable {
         }
         client.reply.beginArray(count: request.count - 2)
         for index in 2..<request.count {
-            if let command = standard.command(withFullName: request.bytes(at: index)) {
+            if let command = client.describedTable.command(withFullName: request.bytes(at: index)) {
                 client.reply.write(command)
             } else {
                 client.reply.writeNull()
@@ -38,16 +38,18 @@ extension CommandTable {
     static func explainCommands(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         var named: [CommandSpecification] = []
         for index in 2..<request.count {
-            guard let command = standard.command(withFullName: request.bytes(at: index)) else { continue }
+            guard let command = client.describedTable.command(withFullName: request.bytes(at: index)) else {
+                continue
+            }
             if !named.contains(where: { $0 === command }) { named.append(command) }
         }
-        client.reply.writeManuals(of: request.count == 2 ? standard.commands : named)
+        client.reply.writeManuals(of: request.count == 2 ? client.describedTable.commands : named)
         return .replied
     }
 
     /// `CLIENT HELP` and its like: the names of the subcommands.
     static func listSubcommands(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        let subcommands = standard.command(named: request.span(at: 0))?.subcommands ?? []
+        let subcommands = client.describedTable.command(named: request.span(at: 0))?.subcommands ?? []
         client.reply.beginArray(count: 1 + subcommands.count)
         let container = request.text(at: 0).uppercased()
         client.reply.writeSimpleString("\(container) <subcommand> [<argument> ...]. Subcommands are:")
@@ -59,7 +61,7 @@ extension CommandTable {
     static func listCommands(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        var commands = standard.commands.flatMap { [$0] + $0.subcommands }
+        var commands = client.describedTable.commands.flatMap { [$0] + $0.subcommands }
         if request.count == 5, request.isKeyword("FILTERBY", at: 2) {
             if request.isKeyword("MODULE", at: 3) {
                 commands = []
@@ -84,7 +86,7 @@ extension CommandTable {
     static func findKeys(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        guard var command = standard.command(named: request.span(at: 2)) else {
+        guard var command = client.describedTable.command(named: request.span(at: 2)) else {
             throw CommandError("ERR Invalid command specified")
         }
         if !command.subcommands.isEmpty {
@@ -115,6 +117,10 @@ extension CommandTable {
         let container = command(named: name.span.extracting(..<bar))
         return container?.subcommand(named: name.span.extracting((bar + 1)...))
     }
+}
+
+extension ClientState {
+    fileprivate var describedTable: CommandTable { .of(configuration.dialect) }
 }
 
 extension RESPWriter {

@@ -1,5 +1,4 @@
 private import GridIdentity
-private import GridNode
 
 // LATENCY, with the one event `command`, and MONITOR.
 extension CommandTable {
@@ -41,9 +40,9 @@ extension CommandTable {
         return .monitor
     }
 
-    /// `ROLE`: the node reports itself as a master without replicas, except on its replica port.
+    /// `ROLE`: the node reports itself as a master without replicas, except on its replica port and to the Sentinel clients of other nodes.
     static func tellRole(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        if client.configuration.isReplicaPort, let master = client.facilities.replica?.clients.address {
+        if let master = client.reportedMaster {
             client.reply.beginArray(count: 5)
             client.reply.writeBulk("slave")
             client.reply.writeBulk(master.host)

@@ -5,7 +5,7 @@ private import GridDeterminism
 extension CommandTable {
     static func info(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let sections = (1..<request.count).map { request.text(at: $0).lowercased() }
-        return .administer(.describe(sections: sections, asReplica: client.configuration.isReplicaPort))
+        return .administer(.describe(sections: sections, asReplicaOf: client.reportedMaster))
     }
 
     static func listSettings(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
