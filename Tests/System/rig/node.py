@@ -66,7 +66,7 @@ class Node:
         return MemcachedClient(self._endpoint("memcached.listening"))
 
     def port(self, protocol: str) -> int:
-        """Where clients of `resp`, `memcached`, `sentinel` or `http` connect."""
+        """Where clients of `resp`, `memcached`, `sentinel`, `sentinel_data` or `http` connect."""
         return self._endpoint(f"{protocol}.listening")[1]
 
     def get(self, path: str) -> tuple[int, str]:
@@ -79,9 +79,15 @@ class Node:
             connection.close()
 
     def put(self, path: str, body: bytes) -> int:
+        return self._change("PUT", path, body)
+
+    def delete(self, path: str) -> int:
+        return self._change("DELETE", path, b"")
+
+    def _change(self, method: str, path: str, body: bytes) -> int:
         connection = http.client.HTTPConnection(*self._endpoint("http.listening"), timeout=30)
         try:
-            connection.request("PUT", path, body)
+            connection.request(method, path, body)
             return connection.getresponse().status
         finally:
             connection.close()

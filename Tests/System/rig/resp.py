@@ -34,8 +34,8 @@ def encode(command: Command) -> bytes:
 class Connection:
     """A TCP connection, read line by line."""
 
-    def __init__(self, endpoint: Endpoint) -> None:
-        self.socket = socket.create_connection(endpoint, TIMEOUT_SECONDS)
+    def __init__(self, endpoint: Endpoint, source: str | None = None) -> None:
+        self.socket = socket.create_connection(endpoint, TIMEOUT_SECONDS, (source, 0) if source else None)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self._input = self.socket.makefile("rb")
 
@@ -57,8 +57,8 @@ class Connection:
 
 
 class RESPClient(Connection):
-    def __init__(self, endpoint: Endpoint, database: int = 0) -> None:
-        super().__init__(endpoint)
+    def __init__(self, endpoint: Endpoint, database: int = 0, source: str | None = None) -> None:
+        super().__init__(endpoint, source)
         if database:
             self.expect("OK", "SELECT", database)
 
