@@ -2,6 +2,7 @@
 
 A program in `apps` takes its mode as the argument, and finds the ports of its seeds in PORTS. It writes and
 reads keys, one call at a time, and prints a line for each: `ok`, or the error.
+Before that, the Sentinel port is compared with Redis Sentinel.
 """
 
 import argparse
@@ -16,11 +17,11 @@ from functools import partial
 from itertools import pairwise
 from pathlib import Path
 
+from Tests.System.clients.failover import reference
 from Tests.System.rig import program
 from Tests.System.rig.cluster import Cluster
-from Tests.System.rig.node import ANY_PORT, Host, Node, wait_for
-from Tests.System.rig.ports import reserve_port
-from Tests.System.rig.resp import CheckError, RESPClient
+from Tests.System.rig.node import Node, wait_for
+from Tests.System.rig.sentinels import SentinelNodes
 
 NODE_COUNT = 4
 RECOVERY_SECONDS = 5
@@ -74,39 +75,6 @@ class App:
         )
 
 
-class Deployment:
-    """Nodes that keep their ports when they restart."""
-
-    def __init__(self, stack: ExitStack, binaries: Path, *, is_cluster: bool) -> None:
-        self.cluster = stack.enter_context(Cluster(2, ["--resp-cluster", str(is_cluster).lower()]))
-        self.ports = {f"n{number}": (reserve_port(), reserve_port()) for number in range(NODE_COUNT)}
-        self._binaries = binaries
-        for name in self.ports:
-            self._start(name, ANY_PORT)
-        self.cluster.settle()
-
-    def _start(self, name: str, address: str) -> None:
-        resp, sentinel = self.ports[name]
-        flags = ["--resp-sentinel-addr", f"127.0.0.1:{sentinel}"]
-        self.cluster.join(name, self._binaries, address, Host("127.0.0.1", resp_port=resp), flags)
-
-    def restart(self, node: Node) -> None:
-        self.cluster.leave(node)
-        self._start(node.name, node.address)
-        self.cluster.settle()
-
-    def master(self) -> Node:
-        """The node that all Sentinels name."""
-        named = set()
-        for node in self.cluster.nodes:
-            with closing(RESPClient(("127.0.0.1", node.port("sentinel")))) as sentinel:
-                named.add(str(sentinel.call("SENTINEL", "get-master-addr-by-name", "mymaster")))
-        for node in self.cluster.nodes:
-            if named == {str([b"127.0.0.1", str(node.port("resp")).encode()])}:
-                return node
-        raise CheckError(f"the Sentinels name {sorted(named)}")
-
-
 def observe(
     title: str, event: Callable[[], None], apps: Sequence[App], stopped: Node, *, is_crash: bool
 ) -> list[str]:
@@ -127,9 +95,11 @@ def observe(
 
 def run(modes: Sequence[str], options: argparse.Namespace) -> list[str]:
     with ExitStack() as stack:
-        deployment = Deployment(stack, options.binaries.resolve(), is_cluster="cluster" in modes)
-        cluster, (resp, sentinels) = deployment.cluster, zip(*deployment.ports.values(), strict=True)
-        seeds = {"plain": resp[:1], "sentinel": sentinels, "cluster": resp}
+        cluster = stack.enter_context(Cluster(2, ["--resp-cluster", str("cluster" in modes).lower()]))
+        deployment = SentinelNodes(cluster, options.binaries.resolve(), has_data_port=not options.plain_port)
+        deployment.start(NODE_COUNT)
+        resp = [node.port("resp") for node in cluster.nodes]
+        seeds = {"plain": resp[:1], "sentinel": deployment.sentinels, "cluster": resp}
         apps = [
             stack.enter_context(closing(App(file, mode, seeds[mode])))
             for mode in modes
@@ -155,5 +125,12 @@ if __name__ == "__main__":
     parser = program.bare_parser(__doc__)
     parser.add_argument("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
     parser.add_argument("--apps", nargs="+", metavar="NAME", help="such as redis_py (default: all)")
+    parser.add_argument("--plain-port", action="store_true", help="leave resp.sentinel_data_addr off")
     arguments = parser.parse_args()
-    program.run(lambda: run(["plain", "sentinel"], arguments) + run(["cluster"], arguments))
+    program.run(
+        lambda: (
+            reference.compare(arguments.binaries.resolve())
+            + run(["plain", "sentinel"], arguments)
+            + run(["cluster"], arguments)
+        )
+    )
