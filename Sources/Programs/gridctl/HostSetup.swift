@@ -118,6 +118,7 @@ struct HostSetup {
             resp:
               bind_addr: "\(any):6379"
               sentinel_addr: "\(any):26379"
+              sentinel_data_addr: "\(any):6380"
               users_file: \(Self.folder)/users.acl
 
             http:

@@ -63,7 +63,7 @@ struct InitCommand {
                   install --group gridcached --mode 0640 * \(HostSetup.folder)
                   systemctl enable --now --no-block gridcached
 
-                Allow TCP port 7946 between the hosts, 6379 and 26379 from clients, and 7980 from operators. Then try:
+                Allow TCP port 7946 between the hosts, 6379, 6380 and 26379 from clients, and 7980 from operators. Then try:
 
                   gridctl doctor --address \(first.contains(":") ? "[\(first)]" : first):7980 --token-file \(directory)/token
                   REDISCLI_AUTH=$(cat \(directory)/password) redis-cli -h \(first) PING

@@ -126,7 +126,7 @@ def fullest_by_ipv6(site: Site) -> None:
         sentinel.expect("OK", "AUTH", secret_files(api, RELEASE)["password"])
         master = sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop")
     require(
-        master in [[f"{pod.name}.{nodes.domain}".encode(), b"6379"] for pod in nodes.pods],
+        master in [[f"{pod.name}.{nodes.domain}".encode(), b"6380"] for pod in nodes.pods],
         f"the master is {master!r}",
     )
     scraping = api.get("servicemonitor", RELEASE)["spec"]["endpoints"][0]["authorization"]["credentials"]

@@ -49,7 +49,7 @@ def three_hosts(site: Site) -> None:
         sentinel.expect("OK", "AUTH", password)
         master = sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
         require(
-            master in [[machine.ip.encode(), b"6379"] for machine in machines], f"the master is {master!r}"
+            master in [[machine.ip.encode(), b"6380"] for machine in machines], f"the master is {master!r}"
         )
     with ExitStack() as stack:
         pool = [stack.enter_context(closing(Client((machine.ip, 6379)))) for machine in machines]

@@ -149,12 +149,12 @@ spec:
         app.kubernetes.io/name: gridcache
       annotations:
         checksum/settings: 0b20ab0c7d7d95ab4d39ae985dbb13ce7085715f7d99afbee6e47e1a9a986de0
-        config.linkerd.io/opaque-ports: 6379,26379
-        config.linkerd.io/skip-inbound-ports: "7946"
+        config.linkerd.io/opaque-ports: "6379"
+        config.linkerd.io/skip-inbound-ports: 7946,6380,26379
         config.linkerd.io/skip-outbound-ports: "7946"
         prometheus.io/port: "7980"
         prometheus.io/scrape: "true"
-        traffic.sidecar.istio.io/excludeInboundPorts: "7946"
+        traffic.sidecar.istio.io/excludeInboundPorts: 7946,6380,26379
         traffic.sidecar.istio.io/excludeOutboundPorts: "7946"
     spec:
       # The drain delay, the final snapshot, max_leave_time, and a margin.

@@ -35,6 +35,9 @@ auth:
 sentinel:
   enabled: false
   names: [mymaster]
+  # Sentinel clients get a port of their own, 6380, which StackExchange.Redis and readers of replicas need. Like 26379, it
+  # bypasses a service mesh. With false they use 6379, which stays in the mesh.
+  dataPort: true
 clusterMode:
   enabled: false
 

@@ -63,6 +63,9 @@ resp:
   {{- end }}
   {{- if .Values.sentinel.enabled }}
   sentinel_addr: "{{ $any }}:26379"
+  {{- if .Values.sentinel.dataPort }}
+  sentinel_data_addr: "{{ $any }}:6380"
+  {{- end }}
   sentinel_names: {{ toJson .Values.sentinel.names }}
   {{- end }}
   {{- if .Values.clusterMode.enabled }}

@@ -18,7 +18,7 @@ spec:
     - from:
         - podSelector:
             matchLabels: {gridcache-client: "true"}
-      ports: [{port: redis}{{ if .Values.sentinel.enabled }}, {port: sentinel}{{ end }}]
+      ports: [{port: redis}{{ if .Values.sentinel.enabled }}, {port: sentinel}{{ if .Values.sentinel.dataPort }}, {port: sentinel-data}{{ end }}{{ end }}]
     - from:
         - namespaceSelector:
             matchLabels: {kubernetes.io/metadata.name: {{ quote .Values.networkPolicy.monitoringNamespace }}}

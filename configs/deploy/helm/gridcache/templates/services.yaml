@@ -17,6 +17,9 @@ spec:
     - {name: redis, port: 6379, appProtocol: tcp}
     {{- if .Values.sentinel.enabled }}
     - {name: sentinel, port: 26379, appProtocol: tcp}
+    {{- if .Values.sentinel.dataPort }}
+    - {name: sentinel-data, port: 6380, appProtocol: tcp}
+    {{- end }}
     {{- end }}
 ---
 # For applications: routes to a ready node, in their own zone if it has one.

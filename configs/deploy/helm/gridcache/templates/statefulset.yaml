@@ -22,11 +22,12 @@ spec:
         {{- merge (include "gridcache.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
         {{- /* Members authenticate and encrypt by themselves, and must reach each other without a mesh's proxy. */}}
+        {{- /* The ports for Sentinel clients tell them apart by their addresses, which a proxy would hide. */}}
         {{- $annotations := dict
           "checksum/settings" (include "gridcache.settings" . | sha256sum)
-          "traffic.sidecar.istio.io/excludeInboundPorts" "7946" "traffic.sidecar.istio.io/excludeOutboundPorts" "7946"
-          "config.linkerd.io/skip-inbound-ports" "7946" "config.linkerd.io/skip-outbound-ports" "7946"
-          "config.linkerd.io/opaque-ports" "6379,26379" }}
+          "traffic.sidecar.istio.io/excludeInboundPorts" "7946,6380,26379" "traffic.sidecar.istio.io/excludeOutboundPorts" "7946"
+          "config.linkerd.io/skip-inbound-ports" "7946,6380,26379" "config.linkerd.io/skip-outbound-ports" "7946"
+          "config.linkerd.io/opaque-ports" "6379" }}
         {{- if not .Values.auth.enabled }}
         {{- $_ := merge $annotations (dict "prometheus.io/scrape" "true" "prometheus.io/port" "7980") }}
         {{- end }}
@@ -96,6 +97,9 @@ spec:
             - {name: http, containerPort: 7980}
             {{- if .Values.sentinel.enabled }}
             - {name: sentinel, containerPort: 26379}
+            {{- if .Values.sentinel.dataPort }}
+            - {name: sentinel-data, containerPort: 6380}
+            {{- end }}
             {{- end }}
           # Neither probe depends on other members for long, so a partition causes no restarts. /livez also
           # succeeds while the node restores a snapshot, however long that takes.
