@@ -101,6 +101,7 @@ CASES = {
         sentinel.sentinel_stickiness,
         sentinel.sentinel_plain_port,
         sentinel.sentinel_handover,
+        sentinel.sentinel_busy_client,
         sentinel.sentinel_frozen_node,
         sentinel.sentinel_behind_proxy,
         sentinel.sentinel_with_tls,

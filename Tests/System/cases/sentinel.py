@@ -84,7 +84,7 @@ def sentinel_plain_port(stage: Stage) -> None:
 
 
 class ResendingClient:
-    """Like go-redis, it closes its busy connections at a switch, and resends unanswered pipelines."""
+    """Like go-redis, it closes busy connections to a former master, and resends unanswered pipelines."""
 
     DEPTH = 3
 
@@ -96,11 +96,12 @@ class ResendingClient:
 
     def listen(self, subscriber: RESPClient) -> None:
         with suppress(OSError):
-            while subscriber.read():
+            while isinstance(event := subscriber.read(), list) and isinstance(event[2], bytes):
                 self.switch_count += 1
                 for connection in list(self._connections.values()):
                     with suppress(OSError):
-                        connection.socket.shutdown(socket.SHUT_RDWR)
+                        if connection.socket.getpeername()[1] != int(event[2].split()[-1]):
+                            connection.socket.shutdown(socket.SHUT_RDWR)
 
     def count(self, key: str) -> tuple[int, int]:
         """Returns how many pipelines were answered, and how many of those found a wrong count."""
@@ -152,6 +153,25 @@ def _drain_master(nodes: SentinelNodes) -> None:
     time.sleep(0.2)
     master.delete("/v1/drain")
     time.sleep(0.1)
+
+
+def sentinel_busy_client(stage: Stage) -> None:
+    """A client that never pauses is moved too, with a reply for each command that was executed."""
+    nodes = _start(stage, "--read-from-primary", "true")
+    master, replies, end = nodes.master(), 0, time.monotonic() + 10
+    client = stage.enter_context(connect(master.port(nodes.port_name)))
+    request = b"INCR counter\r\n"
+    client.socket.sendall(request * 200)
+    with suppress(ConnectionError):
+        while time.monotonic() < end:
+            replies += isinstance(client.read(), int)
+            client.socket.sendall(request)
+            if replies == 1_000:
+                master.put("/v1/drain", b"")
+    stage.report("the connection is closed", holds=time.monotonic() < end)
+    time.sleep(0.5)
+    count = ask(nodes.master().port(nodes.port_name), ("GET", "counter"))
+    stage.report(f"{replies} replies, and the counter is {count!r}", holds=count == b"%d" % replies)
 
 
 def sentinel_frozen_node(stage: Stage) -> None:
