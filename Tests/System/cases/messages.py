@@ -8,7 +8,7 @@ from Tests.System.cases.stage import Stage
 from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.node import Node
 from Tests.System.rig.pause import paused
-from Tests.System.rig.resp import CheckError, RESPClient
+from Tests.System.rig.resp import CheckError, Command, RESPClient
 
 THREADS = ("--io-threads", "2")
 # A node sends every message to all members for a moment after these have changed.
@@ -58,7 +58,11 @@ def message_order(stage: Stage) -> None:
     subscribers = [_subscriber(stage, node, channel) for node in cluster.nodes]
     script = "return redis.call('PUBLISH', ARGV[1], ARGV[2])"
     for number in range(count):
-        ways = [("PUBLISH", channel, number), ("SET", number, "v"), ("EVAL", script, 0, channel, number)]
+        ways: list[Command] = [
+            ("PUBLISH", channel, number),
+            ("SET", number, "v"),
+            ("EVAL", script, 0, channel, number),
+        ]
         pool[number % len(pool)].perform([ways[number % len(ways)]])
     wrong = sum(_read(subscriber, count) != list(range(count)) for subscriber in subscribers)
     stage.report(f"{wrong} of {len(subscribers)} subscribers saw another order", holds=not wrong)
@@ -98,7 +102,8 @@ def mass_expiry(stage: Stage) -> None:
     writer.perform(("PEXPIREAT", key, round(due * 1000)) for key in keys)
     time.sleep(max(0, due - time.time()))
     heard, dropped = set(_read(subscriber, count)), _sum_of("dropped_notices", stage, cluster)
-    stage.report(f"{len(heard)} of {count} events, {dropped} drops", holds=len(heard) == count and not dropped)
+    holds = len(heard) == count and not dropped
+    stage.report(f"{len(heard)} of {count} events, {dropped} drops", holds=holds)
 
 
 def unheard_messages(stage: Stage) -> None:
