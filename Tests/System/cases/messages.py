@@ -1,14 +1,15 @@
 """Cases of pub/sub: the order of messages, and that none is lost."""
 
+import itertools
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import closing, suppress
 
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.node import Node
 from Tests.System.rig.pause import paused
-from Tests.System.rig.resp import CheckError, Command, RESPClient
+from Tests.System.rig.resp import CheckError, Command, RESPClient, encode
 
 THREADS = ("--io-threads", "2")
 # A node sends every message to all members for a moment after these have changed.
@@ -89,6 +90,31 @@ def counted_messages(stage: Stage) -> None:
                 heard += _before_confirmation(subscriber, "race")
         counted = counts.result().count(1)
         stage.report(f"in a race, {counted} were counted and {heard} arrived", holds=0 < counted == heard)
+
+
+def counted_before_end(stage: Stage) -> None:
+    """A counted message also arrives before QUIT, RESET, and a transaction that unsubscribes."""
+    cluster = stage.cluster(flags=THREADS)
+    publisher = stage.client(cluster.nodes[0])
+    endings: dict[str, list[Command]] = {
+        "QUIT": [("QUIT",)],
+        "RESET": [("RESET",), ("QUIT",)],
+        "EXEC": [("MULTI",), ("UNSUBSCRIBE",), ("EXEC",), ("QUIT",)],
+    }
+    for name, commands in endings.items():
+        lost = 0
+        for number in range(100):
+            with closing(cluster.nodes[number % 2].resp()) as subscriber:
+                subscriber.socket.sendall(encode(("HELLO", 3)) + encode(("SUBSCRIBE", "last")))
+                lines = (subscriber.read_line() for _ in range(100))
+                next(line for line in lines if line == b"last")
+                publisher.expect(1, "PUBLISH", "last", "counted")
+                subscriber.socket.sendall(b"".join(map(encode, commands)))
+                rest = b""
+                with suppress(ConnectionError):
+                    rest = b"".join(itertools.takewhile(lambda line: line != b"counted", lines))
+                lost += rest == b"" or b"unsubscribe" in rest
+        stage.report(f"{name}: {lost} of 100 messages lost", holds=not lost)
 
 
 def mass_expiry(stage: Stage) -> None:

@@ -6,14 +6,40 @@ extension ClientState {
     /// Whether a push must be held back, because it would land among the replies of `EXEC` or be discarded with a muted reply.
     var holdsPushesBack: Bool { transaction.isExecuting || reply.isMuted }
 
+    /// Whether the connection may stay open for a moment after its Sentinels have named another master.
+    ///
+    /// A subscriber sends nothing that could be applied twice. Jedis resends no command, and so fails on a closed connection.
+    var followsSwitch: Bool {
+        hasSubscribed && reply.version == .two || libraryName.starts(with: "jedis".utf8)
+    }
+
+    /// Has the messages that are under way go in front of the next reply.
+    mutating func beginUnsubscribing() {
+        // No message can go among the replies of `EXEC`, and those of the Sentinel port are not counted.
+        guard lateMessages == nil, !transaction.isExecuting, configuration.dialect == .redis else { return }
+        lateMessages = LateMessages(before: reply)
+    }
+
     /// Notes a change of the subscriptions, before its confirmation is written.
     mutating func note(_ change: SubscriptionChange) {
-        // No message can go among the replies of `EXEC`, and those of the Sentinel port are not counted.
-        if !change.isListening, lateMessages == nil, !transaction.isExecuting, configuration.dialect == .redis
-        {
-            lateMessages = LateMessages(before: reply)
-        }
+        if change.isListening { hasSubscribed = true } else { beginUnsubscribing() }
         lateMessages?.note(change)
+    }
+
+    /// Ends all subscriptions, and returns one change for each.
+    mutating func unsubscribeFromAll() -> [SubscriptionChange] {
+        let changes = subscriptions.removeAll()
+        for change in changes { note(change) }
+        return changes
+    }
+
+    /// Returns, once for a transaction that may unsubscribe, whether its `EXEC` has to wait for the messages under way.
+    mutating func awaitsMessages(before request: RESPRequest) -> Bool {
+        guard transaction.isQueueing, !subscriptions.isEmpty, request.isKeyword("EXEC", at: 0) else {
+            return false
+        }
+        return !exchange(&transaction.hasAwaitedMessages, with: true)
+            && transaction.queue.contains(where: CommandTable.standard.isForListeners)
     }
 
     /// Writes a message if the client subscribes to it, or holds it back.

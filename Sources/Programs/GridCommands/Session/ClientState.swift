@@ -57,6 +57,7 @@ struct ClientState: Sendable {
     var binaryFrame: BinaryFrame?
     /// How many of the next commands get no reply because of `CLIENT REPLY`; `.max` for all.
     var mutedCommandCount = 0
+    var hasSubscribed = false
     var heldPushes = HeldPushes()
     /// Set from a command that unsubscribes until the driver ends that.
     var lateMessages: LateMessages?
@@ -166,8 +167,7 @@ struct ClientState: Sendable {
         mutedCommandCount = 0
         reply.unmute()
         become(facilities.users == nil ? .everybody : facilities.users?.anonymousUser)
-        let changes = subscriptions.removeAll()
-        for change in changes { note(change) }
+        let changes = unsubscribeFromAll()
         reply.version = .two
         return changes
     }

@@ -83,7 +83,9 @@ package struct CommandSession: ~Copyable {
     }
 
     /// Ends all subscriptions of a client that has disconnected; returns the resulting changes.
-    package mutating func stopListening() -> [SubscriptionChange] { client.subscriptions.removeAll() }
+    package mutating func stopListening() -> [SubscriptionChange] { client.unsubscribeFromAll() }
+
+    package var followsSwitch: Bool { client.followsSwitch }
 
     /// The connection in one line, as `CLIENT LIST` has it.
     package func description(at now: WallTime, unsentByteCount: Int = 0) -> String {
@@ -210,6 +212,11 @@ package struct CommandSession: ~Copyable {
             {
                 parser.holdRequest()
                 return .postpone(until: end)
+            }
+            if client.awaitsMessages(before: parser.request) {
+                parser.holdRequest()
+                phase = .awaitingAdministration
+                return .administer(.awaitMessages)
             }
             if let step = beginCommand(by: replica, at: now) { return step }
         }

@@ -63,6 +63,8 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case publish(ChannelMessage)
     /// The same for the messages of a script whose reply is written; answered by ``AdministrativeAnswer/silent``.
     case publishCommitted([ChannelMessage])
+    /// Wait for the messages that were counted for this node's subscribers; answered by ``AdministrativeAnswer/silent``.
+    case awaitMessages
     /// The channels that have subscribers; answered by ``AdministrativeAnswer/names(_:)``.
     case listChannels(Topic.Kind, matching: GlobPattern?)
     /// The number of subscribers of each channel; answered by ``AdministrativeAnswer/counts(_:)``.

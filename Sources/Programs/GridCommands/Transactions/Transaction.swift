@@ -24,6 +24,7 @@ struct Transaction: Sendable {
     private(set) var isSpoilt = false
     private(set) var queue: [RESPRequest] = []
     private(set) var queuedByteCount = 0
+    var hasAwaitedMessages = false
     private var position = 0
     /// Whether the change that is being decided was made to depend on the version of a watched key.
     private var isConditional = false

@@ -81,6 +81,10 @@ final class Administration: Sendable {
             pubSub.publish([message], on: loop) { completion(.count($0)) }
         case .publishCommitted(let messages):
             pubSub.publish(messages, on: loop) { _ in completion(.silent) }
+        case .awaitMessages:
+            pubSub.announce([], of: clientID, awaitsMessages: true) {
+                self.finish(on: loop) { completion(.silent) }
+            }
         case .listChannels(let kind, let pattern):
             completion(.names(subscribedNames(kind).filter { pattern?.matches($0.span) ?? true }))
         case .countListeners(let topics):

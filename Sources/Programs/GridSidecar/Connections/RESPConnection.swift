@@ -328,6 +328,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         end()
     }
 
+    var followsSwitch: Bool { session.followsSwitch }
+
     /// Closes the connection once every request that was executed has its reply.
     func sendAway(isUrgent: Bool) {
         guard ending == nil || ending == .move(isUrgent: false) else { return }
@@ -381,7 +383,10 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
                 needsNothing = true
             case .deliverOutput: if unannounced.isEmpty { deliverOutput() } else { needsNothing = true }
             case .needsInput: needsNothing = true
-            case .close: return end()
+            case .close:
+                guard session.isUnsubscribing else { return end() }
+                unannounced += feeds.resubscribe(session.stopListening())
+                needsNothing = true
             case .abort: return abort()
             }
         }
@@ -440,7 +445,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         isAnnouncing = true
         checkAgain()
         let (topics, loop) = (exchange(&unannounced, with: []), plane.loop)
-        administration.pubSub.announce(topics, of: id, hasRetired: session.isUnsubscribing) { [self] in
+        administration.pubSub.announce(topics, of: id, awaitsMessages: session.isUnsubscribing) { [self] in
             loop.submit {
                 self.isAnnouncing = false
                 self.session.endUnsubscribing()

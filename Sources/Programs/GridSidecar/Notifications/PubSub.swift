@@ -66,11 +66,11 @@ final class PubSub: @unchecked Sendable {
 
     /// Tells the other members of changed subscriptions, and calls `completion` on any thread when they know.
     ///
-    /// If some were retired, it also waits for the messages that were counted for those, and then removes them.
+    /// With `awaitsMessages` it also waits for the messages that were counted before. Then it removes the retired subscriptions.
     func announce(
-        _ topics: [Topic], of id: Int64, hasRetired: Bool, _ completion: @escaping @Sendable () -> Void
+        _ topics: [Topic], of id: Int64, awaitsMessages: Bool, _ completion: @escaping @Sendable () -> Void
     ) {
-        guard hasRetired else {
+        guard awaitsMessages else {
             return exchange.announce(topics) { [hub] in
                 hub.removeRetired(topics, of: id)
                 completion()

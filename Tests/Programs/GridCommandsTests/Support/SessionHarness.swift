@@ -164,7 +164,7 @@ final class SessionHarness {
         if let administrativeAnswer { return administrativeAnswer }
         switch request {
         case .saveSnapshot: return .begunSaving
-        case .publishCommitted: return .silent
+        case .publishCommitted, .awaitMessages: return .silent
         case .publish, .countPatterns, .tellLatestSave, .tellFrequency: return .count(0)
         case .listChannels: return .names([])
         case .countListeners(let topics): return .counts(topics.map { .init(name: $0.name, count: 0) })

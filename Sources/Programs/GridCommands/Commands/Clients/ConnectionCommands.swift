@@ -25,6 +25,7 @@ extension CommandTable {
     }
 
     static func quit(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
+        if !client.subscriptions.isEmpty { client.beginUnsubscribing() }
         client.reply.writeOkay()
         return .close
     }
