@@ -136,6 +136,22 @@ def sentinel_handover(stage: Stage) -> None:
     stage.report(f"{client.switch_count} switches", holds=client.switch_count == 10)
 
 
+def sentinel_late_close(stage: Stage) -> None:
+    """Jedis and subscribers, which resend nothing, learn of a switch before their connections close."""
+    nodes = _start(stage)
+    master = nodes.master()
+    jedis, subscriber, other = (stage.enter_context(connect(master.port(nodes.port_name))) for _ in range(3))
+    jedis.expect("OK", "CLIENT", "SETINFO", "LIB-NAME", "jedis")
+    subscriber.call("SUBSCRIBE", "news")
+    listener = stage.enter_context(connect(nodes.sentinels[0]))
+    listener.call("SUBSCRIBE", "+switch-master")
+    master.put("/v1/drain", b"")
+    listener.read()
+    closed = [_is_closed(client) for client in (jedis, subscriber, other)]
+    stage.report(f"closed at the switch: {closed}", holds=closed == [False, False, True])
+    wait_for("the end of their connections", lambda: _is_closed(jedis) and _is_closed(subscriber), 5)
+
+
 def _drain_master(nodes: SentinelNodes) -> None:
     """A blocked client has to be closed too, and one that has gone must not matter."""
     master = nodes.master()

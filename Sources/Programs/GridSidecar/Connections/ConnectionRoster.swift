@@ -19,6 +19,9 @@ final class ConnectionRoster: @unchecked Sendable {
     /// How many times a connection that is sent away may be found busy, at intervals of 5 ms, before its input is cut off.
     private static let maximumBusyCount = 20
 
+    /// How long a client that follows a switch by itself may keep its connection to the former master.
+    private static let switchingTime = Duration.milliseconds(1_500)
+
     let loop: EventLoop
     let traffic: LoopTraffic
     let budget: BufferBudget
@@ -138,16 +141,26 @@ final class ConnectionRoster: @unchecked Sendable {
         _ = loop.schedule(after: .milliseconds(5)) { [self] in if $0 { dismissAll(when: isClosing) } }
     }
 
+    /// Closes these connections now, or later if their clients follow a switch by themselves; returns the IDs of those.
+    func sendAway(_ ids: [Int64]) -> [Int64] {
+        let later = ids.filter { connections[$0]?.followsSwitch == true }
+        close(Array(Set(ids).subtracting(later)))
+        if !later.isEmpty {
+            _ = loop.schedule(after: Self.switchingTime) { [self] in if $0 { close(later) } }
+        }
+        return later
+    }
+
     /// Closes these connections, each at a pause of its client if there soon is one.
     ///
     /// A client resends a whole pipeline if it misses some of the replies, so the end should not fall within one.
-    func sendAway(_ ids: [Int64], busyCount: Int = 0) {
+    private func close(_ ids: [Int64], busyCount: Int = 0) {
         let isUrgent = busyCount == Self.maximumBusyCount
         for id in ids { connections[id]?.sendAway(isUrgent: isUrgent) }
         let busy = ids.filter { connections[$0] != nil }
         guard !busy.isEmpty, !isUrgent else { return }
         _ = loop.schedule(after: .milliseconds(5)) { [self] in
-            if $0 { sendAway(busy, busyCount: busyCount + 1) }
+            if $0 { close(busy, busyCount: busyCount + 1) }
         }
     }
 

@@ -72,7 +72,8 @@ final class ClientHosts: Sendable {
         }
         for group in byRoster.values {
             let (roster, ids) = (group[0].roster, group.map(\.id))
-            roster.loop.submit { roster.sendAway(ids) }
+            // A handover does not wait for those that stay open.
+            roster.loop.submit { for id in roster.sendAway(ids) { self.remove(id) } }
         }
         return selected.map(\.id)
     }
