@@ -104,11 +104,12 @@ def counted_before_end(stage: Stage) -> None:
     for name, commands in endings.items():
         lost = 0
         for number in range(100):
+            channel = f"{name}:{number}"
             with closing(cluster.nodes[number % 2].resp()) as subscriber:
-                subscriber.socket.sendall(encode(("HELLO", 3)) + encode(("SUBSCRIBE", "last")))
+                subscriber.socket.sendall(encode(("HELLO", 3)) + encode(("SUBSCRIBE", channel)))
                 lines = (subscriber.read_line() for _ in range(100))
-                next(line for line in lines if line == b"last")
-                publisher.expect(1, "PUBLISH", "last", "counted")
+                next(line for line in lines if line == channel.encode())
+                publisher.expect(1, "PUBLISH", channel, "counted")
                 subscriber.socket.sendall(b"".join(map(encode, commands)))
                 rest = b""
                 with suppress(ConnectionError):
