@@ -20,6 +20,10 @@ final class Handover: @unchecked Sendable {
     private static let closingTimeout = Duration.seconds(1)
     /// How long a client has to read its last reply, and later its event.
     private static let readingTime = Duration.milliseconds(50)
+    /// How long new connections of a host still wait after its move.
+    ///
+    /// node-redis reconnects to its former master while it asks for the next one, and then resends what it has sent meanwhile.
+    private static let discoveryTime = Duration.milliseconds(750)
 
     private let service: SentinelService
     private let exchange: ReportExchange
@@ -29,6 +33,8 @@ final class Handover: @unchecked Sendable {
     private var isBusy = false
     private var waiters: [@Sendable () -> Void] = []
     private var moving: [String: MasterRegister.Port] = [:]
+    /// The hosts of the last move that had any.
+    private var moved: (ports: [String: MasterRegister.Port], until: Instant) = ([:], .zero)
     private var failoverCounts: [UInt64: UInt32] = [:]
 
     init(_ service: SentinelService, _ exchange: ReportExchange, on loop: EventLoop) {
@@ -69,9 +75,11 @@ final class Handover: @unchecked Sendable {
 
     /// Whether a new connection has to wait, because its host is being moved.
     func holdsBack(_ remoteHost: @autoclosure () -> String, at port: MasterRegister.Port) -> Bool {
-        guard !moving.isEmpty else { return false }
+        if !moved.ports.isEmpty, moved.until <= SystemClock().monotonic { moved.ports = [:] }
+        guard !moving.isEmpty || !moved.ports.isEmpty else { return false }
         let remoteHost = remoteHost()
-        return moving[service.register.withLock { $0.host(at: remoteHost) }] == port
+        let host = service.register.withLock { $0.host(at: remoteHost) }
+        return moving[host] == port || moved.ports[host] == port
     }
 
     private func proceed() {
@@ -108,6 +116,7 @@ final class Handover: @unchecked Sendable {
         exchange.announce(hosts: hosts, changing: { ($0.isDraining, $0.isHandingOver) = (isLeaving, false) })
         { [self] in
             after(hosts.isEmpty ? .zero : Self.readingTime) { [self] in
+                if !hosts.isEmpty { moved = (moving, SystemClock().monotonic + Self.discoveryTime) }
                 (moving, isBusy) = ([:], false)
                 proceed()
             }
