@@ -251,11 +251,15 @@ package final class RESPServer: ClientPort {
     /// Assigns a new client to a data plane, round-robin.
     private func receive(
         _ socket: AcceptedSocket, at endpoint: Endpoint, on loop: EventLoop,
-        _ administration: Administration
+        _ administration: Administration, wasMoved: Bool = false
     ) {
-        if mustWait(socket, at: endpoint, administration) {
+        let isMoved = endpoint.sentinelPort.map {
+            administration.handover.holdsBack(socket.remoteAddress?.host ?? "", at: $0)
+        }
+        if isMoved == true || isJoining(at: endpoint, administration) {
+            let wasMoved = wasMoved || isMoved == true
             _ = loop.schedule(after: .milliseconds(10)) { [self] isDue in
-                if isDue { receive(socket, at: endpoint, on: loop, administration) }
+                if isDue { receive(socket, at: endpoint, on: loop, administration, wasMoved: wasMoved) }
             }
             return
         }
@@ -279,25 +283,19 @@ package final class RESPServer: ClientPort {
                 client, socket, securedBy: endpoint.credentials?.makeSession(.accepting), on: plane,
                 configuration,
                 administration: administration, roster: roster,
-                counters: counters, onEvent: onEvent)
+                counters: counters, mayHaveGone: wasMoved, onEvent: onEvent)
         }
         if !isTaken { counters.clientLeft() }
     }
 
-    /// Whether a new client is not served yet, because the node is joining or hands the client's host over.
-    private func mustWait(_ socket: AcceptedSocket, at endpoint: Endpoint, _ administration: Administration)
-        -> Bool
-    {
-        guard endpoint.dialect != .sentinel else { return false }
-        if SystemClock().monotonic < endpoint.openedAt + Self.joinTimeout {
-            let replica = administration.node.replica
-            if replica.ownership.localIndex == nil || !replica.servesUsers { return true }
-            // The role towards a Sentinel client follows from the assignments, which the peers send.
-            if endpoint.sentinelPort != nil, !administration.exchange.isInformed { return true }
-        }
-        return endpoint.sentinelPort.map {
-            administration.handover.holdsBack(socket.remoteAddress?.host ?? "", at: $0)
-        } ?? false
+    /// Whether a new client is not served yet, because the node is joining.
+    private func isJoining(at endpoint: Endpoint, _ administration: Administration) -> Bool {
+        guard endpoint.dialect != .sentinel, SystemClock().monotonic < endpoint.openedAt + Self.joinTimeout
+        else { return false }
+        let replica = administration.node.replica
+        // The role towards a Sentinel client follows from the assignments, which the peers send.
+        return replica.ownership.localIndex == nil || !replica.servesUsers
+            || endpoint.sentinelPort != nil && !administration.exchange.isInformed
     }
 
     /// Rejects a client that exceeds the limit, with the error that Redis or memcached would send.

@@ -147,9 +147,14 @@ def sentinel_late_close(stage: Stage) -> None:
     listener.call("SUBSCRIBE", "+switch-master")
     master.put("/v1/drain", b"")
     listener.read()
+    # node-redis leaves such a command behind, and sends it to the next master.
+    with connect(master.port(nodes.port_name)) as abandoned:
+        abandoned.socket.sendall(b"INCR resent\r\n")
     closed = [_is_closed(client) for client in (jedis, subscriber, other)]
     stage.report(f"closed at the switch: {closed}", holds=closed == [False, False, True])
     wait_for("the end of their connections", lambda: _is_closed(jedis) and _is_closed(subscriber), 5)
+    value = ask(master.port("resp"), ("GET", "resent"))
+    stage.report(f"an abandoned INCR has left {value!r}", holds=value is None)
 
 
 def _drain_master(nodes: SentinelNodes) -> None:

@@ -97,11 +97,13 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     @safe @exclusivity(unchecked) private var countedCommandCount: UInt64 = 0
 
     /// Serves a client that `ServerCounters` has admitted, until its connection ends.
+    ///
+    /// One that `mayHaveGone` has been kept waiting, and has sent its commands elsewhere if it has closed.
     static func serve(
         _ client: ClientConnection, _ socket: AcceptedSocket, securedBy tls: TLSSession?,
         on plane: PlaneDriver,
         _ configuration: RESPServerConfiguration, administration: Administration, roster: ConnectionRoster,
-        counters: ServerCounters, onEvent: @escaping @Sendable (ServerEvent) -> Void
+        counters: ServerCounters, mayHaveGone: Bool, onEvent: @escaping @Sendable (ServerEvent) -> Void
     ) {
         // This fails if the client has already disconnected, which needs no report.
         guard let stream = try? TCPStream.adopt(socket, on: plane.loop, securedBy: tls) else {
@@ -111,7 +113,9 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         let connection = RESPConnection(
             client, stream, on: plane, configuration, administration: administration, roster: roster,
             counters: counters, onEvent: onEvent)
-        if roster.stalls?.findsOldInput(inAccepted: stream) == true { connection.beginQuarantine() }
+        if mayHaveGone || roster.stalls?.findsOldInput(inAccepted: stream) == true {
+            connection.beginQuarantine()
+        }
         roster.insert(connection)
         connection.feeds.open()
         // From here on the stream keeps the connection alive, and lets go of it when it ends.
