@@ -18,7 +18,7 @@ struct RoundPace: Sendable {
         fileprivate func interval(asking memberCount: Int) -> Duration {
             switch self {
             case .blocking: .microseconds(250) * memberCount
-            case .subscribed: .microseconds(min(max(100 * memberCount, 250), 1_000)) * memberCount
+            case .subscribed: .microseconds(min(max(125 * memberCount, 250), 1_400)) * memberCount
             case .unsubscribed: .milliseconds(max(100, memberCount))
             }
         }
