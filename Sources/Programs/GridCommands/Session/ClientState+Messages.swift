@@ -55,6 +55,11 @@ extension ClientState {
         }
     }
 
+    mutating func endTransaction() {
+        transaction = Transaction()
+        writeHeldMessages()
+    }
+
     mutating func writeHeldMessages() {
         for (message, pattern) in heldPushes.takeMessages() { write(message, matching: pattern) }
     }

@@ -13,7 +13,7 @@ extension CommandSession {
         if let done = client.transaction.current { client.reply.attributeErrors(to: done) }
         guard let request = client.transaction.next() else {
             client.reply.release()
-            endTransaction()
+            client.endTransaction()
             return nil
         }
         (client.now, client.transactionEvents) = (now, nil)
@@ -35,13 +35,8 @@ extension CommandSession {
         }
         client.reply.forgetHeld()
         client.reply.writeNullArray()
-        endTransaction()
+        client.endTransaction()
         return true
-    }
-
-    private mutating func endTransaction() {
-        client.transaction = Transaction()
-        client.writeHeldMessages()
     }
 
     /// Throws away what the command in progress has written, because the client does not want its reply.
