@@ -33,15 +33,6 @@ extension ClientState {
         return changes
     }
 
-    /// Returns, once for a transaction that may unsubscribe, whether its `EXEC` has to wait for the messages under way.
-    mutating func awaitsMessages(before request: RESPRequest) -> Bool {
-        guard transaction.isQueueing, !subscriptions.isEmpty, request.isKeyword("EXEC", at: 0) else {
-            return false
-        }
-        return !exchange(&transaction.hasAwaitedMessages, with: true)
-            && transaction.queue.contains(where: CommandTable.standard.isForListeners)
-    }
-
     /// Writes a message if the client subscribes to it, or holds it back.
     mutating func write(_ message: ChannelMessage, matching pattern: GlobPattern?) {
         let topic = pattern.map { Topic(.pattern, $0.bytes) } ?? Topic(of: message)

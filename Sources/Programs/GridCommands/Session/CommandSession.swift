@@ -213,7 +213,7 @@ package struct CommandSession: ~Copyable {
                 parser.holdRequest()
                 return .postpone(until: end)
             }
-            if client.awaitsMessages(before: parser.request) {
+            if !client.subscriptions.isEmpty, client.transaction.awaitsMessages(before: parser.request) {
                 parser.holdRequest()
                 phase = .awaitingAdministration
                 return .administer(.awaitMessages)

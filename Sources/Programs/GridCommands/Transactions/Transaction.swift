@@ -24,7 +24,7 @@ struct Transaction: Sendable {
     private(set) var isSpoilt = false
     private(set) var queue: [RESPRequest] = []
     private(set) var queuedByteCount = 0
-    var hasAwaitedMessages = false
+    private var hasAwaitedMessages = false
     private var position = 0
     /// Whether the change that is being decided was made to depend on the version of a watched key.
     private var isConditional = false
@@ -36,6 +36,13 @@ struct Transaction: Sendable {
         case .undecided, .executing: true
         case .watching, .queueing: false
         }
+    }
+
+    /// Returns, once for a transaction that may unsubscribe, whether its `EXEC` has to wait for the messages under way.
+    mutating func awaitsMessages(before request: RESPRequest) -> Bool {
+        guard isQueueing, request.isKeyword("EXEC", at: 0), !hasAwaitedMessages else { return false }
+        hasAwaitedMessages = true
+        return queue.contains(where: CommandTable.standard.isForListeners)
     }
 
     /// Adds keys; watching a key again takes no more memory.
