@@ -4,10 +4,25 @@ private import Synchronization
 
 /// A table by 64-bit hash for lookups on every write; a lock-free filter answers for most hashes that are absent.
 final class FilteredTable<Value: Sendable>: Sendable {
+    private struct Node: Sendable {
+        let hash: UInt64
+        /// `nil` in a free node.
+        var value: Value?
+        var next: Int32
+    }
+
+    /// The hashes that share a bit of the filter form a chain, which ends with −1; so do the free nodes.
     private struct State: Sendable {
-        var values = OrderedKeyMap<(hash: UInt64, value: Value)>()
-        /// How many hashes each bit of the filter stands for; empty until there is one.
-        var counts: [UInt32] = []
+        var nodes: [Node] = []
+        /// For each bit; empty until there is a value.
+        var firsts: [Int32] = []
+        var firstFree: Int32 = -1
+
+        func index(of hash: UInt64) -> Int? {
+            var index = firsts.isEmpty ? -1 : Int(firsts[Int(bit(of: hash).index)])
+            while index >= 0, nodes[index].hash != hash { index = Int(nodes[index].next) }
+            return index < 0 ? nil : index
+        }
     }
 
     private let state = Locked(State())
@@ -16,27 +31,26 @@ final class FilteredTable<Value: Sendable>: Sendable {
 
     var count: Int { @inline(__always) get { total.load(ordering: .sequentiallyConsistent) } }
 
-    /// All values, in the order in which they were added.
-    var values: [Value] { state.withLock { $0.values.elements.map(\.value.value) } }
+    /// All values, in an order that depends only on the table's history.
+    var values: [Value] { state.withLock { $0.nodes.compactMap(\.value) } }
 
     subscript(hash: UInt64) -> Value? {
-        filter.contains(Self.bit(of: hash)) ? state.withLock { $0.values[hash.keyBytes]?.value } : nil
+        guard mayContain(hash) else { return nil }
+        return state.withLock { state in state.index(of: hash).flatMap { state.nodes[$0].value } }
     }
 
     func mayContain(_ hash: UInt64) -> Bool { filter.contains(Self.bit(of: hash)) }
 
     /// Changes, adds or removes the value of a hash.
     func update(_ hash: UInt64, _ change: (inout Value?) -> Void) {
-        let key = hash.keyBytes
         state.withLock { state in
-            var value = state.values[key]?.value
-            change(&value)
-            if let value {
-                if state.values.updateValue((hash, value), forKey: key) == nil {
-                    count(hash, by: 1, in: &state)
-                }
-            } else if state.values.removeValue(forKey: key) != nil {
-                count(hash, by: -1, in: &state)
+            if let index = state.index(of: hash) {
+                change(&state.nodes[index].value)
+                if state.nodes[index].value == nil { unlink(index, in: &state) }
+            } else {
+                var value: Value?
+                change(&value)
+                if let value { insert(value, for: hash, in: &state) }
             }
         }
     }
@@ -45,20 +59,43 @@ final class FilteredTable<Value: Sendable>: Sendable {
     func removeAll(where isObsolete: (Value) -> Bool) {
         guard count > 0 else { return }
         state.withLock { state in
-            for (key, element) in state.values.elements where isObsolete(element.value) {
-                state.values.removeValue(forKey: key)
-                count(element.hash, by: -1, in: &state)
+            for index in state.nodes.indices
+            where count > 0 && state.nodes[index].value.map(isObsolete) == true {
+                state.nodes[index].value = nil
+                unlink(index, in: &state)
             }
         }
     }
 
-    private func count(_ hash: UInt64, by step: Int, in state: inout State) {
+    private func insert(_ value: Value, for hash: UInt64, in state: inout State) {
         let bit = Self.bit(of: hash)
-        if state.counts.isEmpty { state.counts = Array(repeating: 0, count: KeySlot.count) }
-        let count = Int(state.counts[Int(bit.index)]) + step
-        state.counts[Int(bit.index)] = UInt32(count)
-        if count == 0 { filter.remove(bit) } else { filter.insert(bit) }
-        total.add(step, ordering: .sequentiallyConsistent)
+        if state.firsts.isEmpty { state.firsts = Array(repeating: -1, count: KeySlot.count) }
+        let node = Node(hash: hash, value: value, next: state.firsts[Int(bit.index)])
+        if state.firstFree < 0 {
+            state.firsts[Int(bit.index)] = Int32(state.nodes.count)
+            state.nodes.append(node)
+        } else {
+            state.firsts[Int(bit.index)] = state.firstFree
+            state.firstFree = exchange(&state.nodes[Int(state.firstFree)], with: node).next
+        }
+        filter.insert(bit)
+        total.add(1, ordering: .sequentiallyConsistent)
+    }
+
+    private func unlink(_ index: Int, in state: inout State) {
+        let bit = Self.bit(of: state.nodes[index].hash)
+        let next = exchange(&state.nodes[index].next, with: exchange(&state.firstFree, with: Int32(index)))
+        var earlier = Int(state.firsts[Int(bit.index)])
+        if earlier == index {
+            state.firsts[Int(bit.index)] = next
+            if next < 0 { filter.remove(bit) }
+        } else {
+            while state.nodes[earlier].next != index { earlier = Int(state.nodes[earlier].next) }
+            state.nodes[earlier].next = next
+        }
+        guard total.subtract(1, ordering: .sequentiallyConsistent).newValue == 0 else { return }
+        state.nodes.removeAll(keepingCapacity: state.nodes.capacity <= 2_048)
+        state.firstFree = -1
     }
 
     private static func bit(of hash: UInt64) -> KeySlot {
