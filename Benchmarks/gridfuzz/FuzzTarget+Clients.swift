@@ -79,7 +79,7 @@ private func inventAnswer(_ request: CacheRequest) -> CacheAnswer {
         .decided(
             transaction.steps.map { step in
                 switch step {
-                case .read(let key): find(key)
+                case .read(let key, _): find(key)
                 case .update(let update): apply(update)
                 }
             })

@@ -77,6 +77,9 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let watchDeadlines = Capabilities(rawValue: 1_073_741_824)
     /// Published messages and client reports in batches that are confirmed, and reports that say whether they are complete.
     package static let messageBatches = Capabilities(rawValue: 2_147_483_648)
+    /// Parts of transactions with several slots, locking and reading in one request, steps that read a part of a string, and
+    /// trials of several operations on a collection.
+    package static let jointTransactions = Capabilities(rawValue: 4_294_967_296)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -85,6 +88,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
         .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
-        .watchDeadlines, .messageBatches,
+        .watchDeadlines, .messageBatches, .jointTransactions,
     ]
 }

@@ -127,7 +127,11 @@ package struct JointUpdate {
                 let change = LabelledEntries(of: store).change(
                     of: held, hasEnded: hasEnded,
                     showsLabel: update.labelUse == .reads && held?.isLive(at: now) == true,
-                    readsValue: update.readsValue, at: now
+                    readsValue: update.readsValue
+                        && (update.maximumReadByteCount == .max
+                            || held?.outline.byteCount ?? 0 <= update.maximumReadByteCount
+                            || held?.isCollection == true),
+                    at: now
                 ) { metadata, value in
                     isLive = value != nil
                     return decide(index, metadata, value)

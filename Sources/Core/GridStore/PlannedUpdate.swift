@@ -20,6 +20,8 @@ package struct PlannedUpdate: Sendable {
     package let newValue: [UInt8]
     /// Whether the decision depends on the value that is held.
     package let readsValue: Bool
+    /// A longer value without a label is not decompressed for the decision, which then gets no bytes.
+    package let maximumReadByteCount: Int
     /// Whether the decision is independent of the existing entry.
     package let isBlind: Bool
     package let labelUse: LabelUse
@@ -28,12 +30,13 @@ package struct PlannedUpdate: Sendable {
 
     package init(
         key: [UInt8], newValue: [UInt8] = [], readsValue: Bool = true, isBlind: Bool = false,
-        labelUse: LabelUse = .none, deadline: WallTime? = nil
+        labelUse: LabelUse = .none, deadline: WallTime? = nil, maximumReadByteCount: Int = .max
     ) {
         self.key = key
         slot = KeySlot(of: key.span)
         self.newValue = newValue
         self.readsValue = readsValue
+        self.maximumReadByteCount = maximumReadByteCount
         self.isBlind = isBlind
         self.labelUse = labelUse
         self.deadline = deadline

@@ -141,6 +141,9 @@ package final class RESPServer: ClientPort {
         let reports = PeerReports()
         let facilities = ClientFacilities(
             users: users, replica: node.replica, clock: MicrosecondClock { SystemClock().wallInMicroseconds },
+            lockTimer: LockTimer(writeTimeout: node.configuration.node.dataPlane.writeTimeout) {
+                SystemClock().monotonic
+            },
             receiverCount: { [channels] in
                 channels.countReceivers(of: $0).count + reports.countReceivers(of: $0).count
             })

@@ -29,7 +29,7 @@ package final class NodeDriver: Sendable {
     /// `nil` when the node neither saves nor restores.
     package let snapshots: SnapshotService?
 
-    private let configuration: RuntimeConfiguration
+    package let configuration: RuntimeConfiguration
     private let listener: any PeerListener
     /// The control plane's own loop; on a thread that is busy with transfers, a probe would have to wait for a processor.
     let controlLoop = EventLoop(name: "grid-control", runsPromptly: true)

@@ -397,9 +397,11 @@ struct DataMessageTests {
                 == .failure(.invalidValue(field: "start of a range of slots", value: 16_384)))
     }
 
-    @Test("No peer is asked to change keys of several slots together")
+    @Test("No peer is asked to change keys of several slots together without locks")
     func severalSlots() {
-        let transaction = SlotTransaction(steps: [.read(key: bytes("a")), .read(key: bytes("b"))])
+        let transaction = SlotTransaction(steps: [
+            .read(key: bytes("a")), .update(EntryUpdate(key: bytes("b"), value: .delete)),
+        ])
 
         #expect(
             Message.transaction.rewritten(write { $0.write(transaction) })
@@ -411,7 +413,8 @@ struct DataMessageTests {
         #expect(
             Message.readAnswer.rewritten([3]) == .failure(.invalidValue(field: "read answer", value: 3)))
         #expect(
-            Message.updateAnswer.rewritten([9]) == .failure(.invalidValue(field: "update answer", value: 9)))
+            Message.updateAnswer.rewritten([10]) == .failure(.invalidValue(field: "update answer", value: 10))
+        )
         #expect(
             Message.update.rewritten([1, 65, 6])
                 == .failure(.invalidValue(field: "update condition", value: 6)))

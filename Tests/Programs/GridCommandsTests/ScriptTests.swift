@@ -125,7 +125,7 @@ struct ScriptTests {
         #expect(harness.requests.count == 2)
     }
 
-    @Test("A script that keeps conflicting on a single node locks its keys, and then succeeds")
+    @Test("A script that has had a conflict on a single node locks its keys, and then succeeds")
     func locksAfterConflicts() throws {
         let node = try LoneNode()
         let (client, rival) = (node.connect(), node.connect())
@@ -135,7 +135,7 @@ struct ScriptTests {
             if request.isUpdate, !isLocked { rival.command("INCR a") }
         }
 
-        #expect(client.command("EVAL return·redis.call('incrby',KEYS[1],100) 1 a") == ":102\r\n")
+        #expect(client.command("EVAL return·redis.call('incrby',KEYS[1],100) 1 a") == ":101\r\n")
     }
 
     @Test("A script whose keys others always change gives up and has done nothing")

@@ -46,6 +46,7 @@ CASES = {
         scripts.script_on_many_keys,
         scripts.script_in_rolling_restart,
         scripts.pipelined_scripts_in_rolling_restart,
+        scripts.wide_scripts_in_rolling_restart,
         scripts.script_random_numbers,
         churn.capped_collections,
         churn.churn_without_eviction,

@@ -34,6 +34,8 @@ enum ForwardingDialect: Hashable, Sendable {
             || operation.needsCollections && !rpc.member(node, of: ownership, supports: .collections)
             || operation.editsBits && !rpc.member(node, of: ownership, supports: .bitFields)
             || operation.boundsCounter && !rpc.member(node, of: ownership, supports: .counterBounds)
+            || !rpc.member(node, of: ownership, supports: .jointTransactions)
+                && operation.needsJointTransactions
         {
             return .decided(.failed(.needsUpgrade(members: ownership.nodes([node]))))
         }

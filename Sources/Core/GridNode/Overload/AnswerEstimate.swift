@@ -28,7 +28,7 @@ struct AnswerEstimate {
             }
         case .transaction(let transaction):
             byteCount = self.byteCount(
-                of: transaction.locking?.previews ?? transaction.steps, exceeding: limit)
+                of: transaction.postponableSteps, exceeding: limit)
         }
         // A transaction may name one value thousands of times, but its answer is cut off.
         return byteCount > limit ? min(byteCount, 2 * replica.store.configuration.maximumValueByteCount) : nil
@@ -46,7 +46,7 @@ struct AnswerEstimate {
                 collectionByteCount += entryByteCount(ofKey: update.key)
             } else {
                 let key = step.key
-                byteCount += stringByteCount(ofKey: key.span)
+                byteCount += step.extent.byteCount(of: stringByteCount(ofKey: key.span))
             }
         }
         guard byteCount + collectionByteCount > limit else { return byteCount }

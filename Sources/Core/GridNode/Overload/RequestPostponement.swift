@@ -57,10 +57,19 @@ struct RequestPostponement {
         case .ifLarge:
             var isBackedUp = false
             if case .peer(let link, _, _) = forwarded.client { isBackedUp = Self.isBackedUp(link, of: links) }
+            var limit = isBackedUp ? smallByteCount : largeByteCount
+            if forwarded.hasSeveralSlots, !forwarded.isForUser {
+                limit = min(limit, jointByteCount(at: replica))
+            }
             return AnswerEstimate(replica: replica, wall: wall).byteCount(
-                of: forwarded, exceeding: isBackedUp ? smallByteCount : largeByteCount,
-                distrustsScripts: isBackedUp)
+                of: forwarded, exceeding: limit, distrustsScripts: isBackedUp)
         }
+    }
+
+    /// The largest answer to a joint part of a transaction; beyond it each slot is asked by itself, since an answer is cut off
+    /// after the length of one value.
+    static func jointByteCount(at replica: Replica) -> Int {
+        replica.store.configuration.maximumValueByteCount / 2
     }
 
     /// Whether a plane has so much to send to all its peers together that no further large answer may be added.

@@ -120,6 +120,11 @@ package final class Ownership: Sendable {
         localIndex != nil && ordering.primary(of: slot) == localIndex
     }
 
+    /// Whether every member has these capabilities.
+    package func isSupported(_ needed: Capabilities) -> Bool {
+        capabilities.allSatisfy { $0.contains(needed) }
+    }
+
     /// The origin of the versions that the primary of a slot stamps.
     func primaryOrigin(of slot: KeySlot) -> OriginTag? {
         ordering.primary(of: slot).map { OriginTag(of: table.members[Int($0)].id) }

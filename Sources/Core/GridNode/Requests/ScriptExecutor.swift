@@ -17,6 +17,9 @@ struct ScriptExecutor {
         case failed(OperationFailure)
     }
 
+    /// A longer string is copied only as far as the script reads it.
+    private static let copiedByteCount = 4 << 10
+
     let replica: Replica
     let executionGuard: ExecutionGuard
     let wall: WallTime
@@ -28,18 +31,22 @@ struct ScriptExecutor {
         throws(OperationFailure) -> Result<Outcome, ExecutionGuard.Obstacle>
     {
         var (outcome, stop) = (Outcome(), Stop?.some(.declined))
+        var compressed: [[UInt8]] = []
         // The runner is fetched before the shard is locked, because other threads call the store while they
         // hold the lock of `clients`.
         if let runner = replica.clients.scriptRunner, replica.collections.isOpen {
             replica.store.hold(keys, in: slot, at: wall) { shard in
                 do throws(Stop) {
-                    outcome = try run(script, isReadOnly: isReadOnly, on: keys, by: runner, within: shard)
+                    outcome = try run(
+                        script, isReadOnly: isReadOnly, on: keys, by: runner, noting: &compressed,
+                        within: shard)
                     stop = nil
                 } catch {
                     stop = error
                 }
             }
         }
+        for key in compressed { TransactionExecutor.expand(key, in: replica.store, at: wall) }
         switch stop {
         case nil: break
         case .failed(let failure): throw failure
@@ -56,14 +63,19 @@ struct ScriptExecutor {
 
     private func run(
         _ script: Span<UInt8>, isReadOnly: Bool, on keys: [[UInt8]], by runner: ScriptRunner,
-        within shard: HeldShard
+        noting compressed: inout [[UInt8]], within shard: HeldShard
     ) throws(Stop) -> Outcome {
         let input = ScriptRunner.Input(
             keys: keys,
             entries: try read(keys, as: isReadOnly ? .isolatedRead : .conditionalWrite, within: shard),
             wall: wall, mayDiverge: CollectionEntries(of: replica.store).mayDiverge)
-        // If a read of a collection fails, the closure returns `nil`, which interrupts the script.
-        let output = runner.run(script, input) { try? decide($0, within: shard).result.collection }
+        let output = runner.run(script, input) { step in
+            switch step {
+            // If a read of a collection fails, the closure returns `nil`, which interrupts the script.
+            case .update(let update): (try? decide(update, within: shard).result).map(CacheAnswer.updated)
+            case .read(let key, let extent): read(extent, ofKey: key, noting: &compressed, within: shard)
+            }
+        }
         guard let output, output.result.count <= replica.store.configuration.maximumValueByteCount,
             !isReadOnly || output.changes.isEmpty
         else { throw .declined }
@@ -85,11 +97,19 @@ struct ScriptExecutor {
         entries.reserveCapacity(keys.count)
         for key in keys {
             let fingerprint = store.fingerprint(of: key.span)
-            var form: StoredForm?
+            var (form, wholeByteCount) = (StoredForm?.none, Int?.none)
             store.visitStoredEntry(
                 forKey: key.span, fingerprint, readAt: wall, extent: .visible(at: wall), within: shard
-            ) {
-                form = StoredForm(metadata: $0, copying: $1)
+            ) { held, stored in
+                let byteCount = held.valueByteCount(storedByteCount: stored.count)
+                if byteCount > Self.copiedByteCount, !held.isCollection, !held.isLabelled {
+                    wholeByteCount = byteCount
+                    form = StoredForm(
+                        metadata: EntryMetadata(version: held.version, expiry: held.expiry, encoding: .raw),
+                        bytes: [])
+                } else {
+                    form = StoredForm(metadata: held, copying: stored)
+                }
             }
             if let obstacle = executionGuard.obstacle(
                 to: access, ofKey: key.span, in: fingerprint.slot, held: form?.metadata.version,
@@ -100,12 +120,34 @@ struct ScriptExecutor {
             }
             let entry = form.map { replica.answer(from: $0, ofKey: key.span, at: wall) } ?? .missing
             if case .failed = entry { throw .declined }
-            room -= entry.valueByteCount
+            room -= wholeByteCount ?? entry.valueByteCount
             guard room >= 0 else { throw .declined }
-            entries.append(entry)
+            entries.append(wholeByteCount == nil ? entry : entry.asPart(ofByteCount: wholeByteCount))
         }
         if keys.count > 1 { dropInvalidated(among: &entries) }
         return entries
+    }
+
+    /// Reads from a string that came as an outline.
+    ///
+    /// A compressed one is returned whole, so that a script decompresses it only once, and its key is noted if less was asked for.
+    private func read(
+        _ extent: SlotTransaction.Extent, ofKey key: [UInt8], noting compressed: inout [[UInt8]],
+        within shard: HeldShard
+    ) -> CacheAnswer? {
+        var (entry, form) = (FoundEntry?.none, StoredForm?.none)
+        replica.store.visitStoredEntry(
+            forKey: key.span, replica.fingerprint(of: key.span), readAt: nil, extent: .outline, within: shard
+        ) { held, stored in
+            if case .parts(let parts) = extent, held.encoding == .raw, !held.isTombstone {
+                entry = FoundEntry(held, stored, parts: parts)
+            } else {
+                form = StoredForm(metadata: held, copying: stored)
+            }
+        }
+        guard let form else { return entry.map(CacheAnswer.found) }
+        if extent != .whole { compressed.append(key) }
+        return replica.answer(from: form, ofKey: key.span, at: wall)
     }
 
     /// Drops the entries with invalidated tags in one step: an invalidation takes no shard lock, and must not

@@ -1,12 +1,11 @@
 package import GridDeterminism
 package import GridReplication
-package import GridStore
 
 /// Runs the script of a ``GridReplication/SlotTransaction`` for the primary of its keys; only a sidecar has an interpreter.
 package struct ScriptRunner: Sendable {
     package struct Input {
         package let keys: [[UInt8]]
-        /// The entries of the keys; a large collection comes as an outline, without its elements.
+        /// The entries of the keys; a large collection or a long string comes as an outline, without its contents.
         package let entries: [CacheAnswer]
         package let wall: WallTime
         /// Whether removing a member that is not there leaves a record.
@@ -38,15 +37,15 @@ package struct ScriptRunner: Sendable {
         }
     }
 
-    /// Reads a collection under one of the keys; `nil` when it is gone.
-    package typealias CollectionReader = (EntryUpdate) -> CollectionResult?
+    /// Carries out a step that reads a collection or parts of a string under one of the keys; `nil` when that is gone.
+    package typealias Reader = (SlotTransaction.Step) -> CacheAnswer?
 
     /// Runs the script; returns `nil` when it has to run at the entry node.
     ///
     /// It is called under the shard lock of the keys, so it must reach the store only through the reader.
-    let run: @Sendable (_ script: Span<UInt8>, Input, CollectionReader) -> Output?
+    let run: @Sendable (_ script: Span<UInt8>, Input, Reader) -> Output?
 
-    package init(_ run: @escaping @Sendable (Span<UInt8>, Input, CollectionReader) -> Output?) {
+    package init(_ run: @escaping @Sendable (Span<UInt8>, Input, Reader) -> Output?) {
         self.run = run
     }
 }

@@ -34,6 +34,10 @@ struct TransactionExecutor {
             return try ScriptExecutor(replica: replica, executionGuard: executionGuard, wall: wall)
                 .execute(script.span, isReadOnly: !transaction.isUpdate, on: keys, in: transaction.slots[0])
         }
+        for case .read(let key, .parts(let parts)) in transaction.steps
+        where parts.first ?? .nothing != .nothing {
+            Self.expand(key, in: store, at: wall)
+        }
         let result = try decide(transaction, isValidated: isValidated, within: nil)
         for write in (try? result.get())?.writes ?? [] {
             let key = transaction.steps[write.step].key
@@ -95,6 +99,16 @@ struct TransactionExecutor {
         return .success(Outcome(answers: answers, writes: writes))
     }
 
+    /// Has the store keep a long value uncompressed, because parts of it are read under the shard lock.
+    static func expand(_ key: [UInt8], in store: ShardedStore, at wall: WallTime) {
+        let fingerprint = store.fingerprint(of: key.span)
+        guard case .lz4 = store.metadata(forKey: key.span, in: fingerprint.slot)?.encoding else { return }
+        // The store does so for a read that decompresses much more than it returns.
+        _ = store.visitEntry(forKey: key.span, fingerprint, part: ValuePart(start: -1, end: -1), at: wall) {
+            _, _ in
+        }
+    }
+
     /// Whether the store has room for the whole transaction.
     ///
     /// One over several primaries is checked when it takes its locks, so that no primary refuses its commit.
@@ -102,8 +116,10 @@ struct TransactionExecutor {
         let admission = Admission(of: store)
         guard admission.isSelective else { return true }
         if let locking = transaction.locking {
-            return locking.act != .attempt
-                || locking.keys.allSatisfy { admission.hasRoom(for: $0.count, in: KeySpace(of: $0.span)) }
+            // What a holder will write after it has read is not known yet.
+            let growing =
+                locking.act == .take ? transaction.keys : locking.act == .attempt ? locking.keys : []
+            return growing.allSatisfy { admission.hasRoom(for: $0.count, in: KeySpace(of: $0.span)) }
         }
         var byteCount = 0
         return transaction.steps.filter(\.mayGrow).allSatisfy { step in

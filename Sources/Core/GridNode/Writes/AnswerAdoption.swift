@@ -81,24 +81,27 @@ struct AnswerAdoption {
         } else if forwarded.history.hasDetoured {
             noteStandIn(answer, of: forwarded, at: wall)
         }
-        replica.recentWrites.noteWrite(
-            in: forwarded.slot,
-            isCovered: isByKey || operation.isPlainRead || isDecidedHere && replica.owns(forwarded.slot),
-            mayRemove: operation.mayRemove, at: wall)
+        let mayRemove = operation.mayRemove
+        for slot in forwarded.slots {
+            replica.recentWrites.noteWrite(
+                in: slot, isCovered: isByKey || operation.isPlainRead || isDecidedHere && replica.owns(slot),
+                mayRemove: mayRemove, at: wall)
+        }
         if replica.nearCache.isEnabled, !operation.isPlainRead {
             for key in operation.keys { replica.nearCache.removeCopy(ofKey: key.span) }
         }
         switch answer {
         case .decided(let decided, let copies):
             guard !isDecidedHere, operation.isUpdate else { return decided }
-            let isMerged = !copies.isEmpty && merges(forwarded.slot)
-            for copy in copies where isMerged { _ = merge(copy, of: forwarded, at: wall) }
+            for copy in copies { _ = merge(copy, of: forwarded, at: wall) }
+            guard replica.audience.exists else { return decided }
             let steps: [CacheAnswer]? = if case .decided(let steps) = decided { steps } else { nil }
             let isLeasing = operation.labelling == .leasing
             for step in 0..<operation.stepCount {
                 guard let key = operation.update(atStep: step)?.key else { continue }
                 announce(
-                    steps?[step] ?? decided, ofKey: key.span, isMerged: isMerged,
+                    steps?[step] ?? decided, ofKey: key.span,
+                    isMerged: !copies.isEmpty && merges(KeySlot(of: key.span)),
                     wakesWaiters: !isLeasing)
             }
             return decided
@@ -182,24 +185,26 @@ struct AnswerAdoption {
         among copies: [OrderedCopy], of forwarded: borrowing ForwardedRequest, at wall: WallTime
     ) -> Bool {
         for copy in copies
-        where (copy.delta != nil || copy.metadata.isCollection) && replica.owns(forwarded.slot) {
+        where copy.delta != nil || copy.metadata.isCollection {
             guard merge(copy, of: forwarded, at: wall) else { return false }
         }
         return true
     }
 
-    /// Returns `false` when the copy needs a base version that this node lacks.
+    /// Merges a copy if this node owns its key; returns `false` when the copy needs a base version that this node lacks.
     private func merge(_ copy: OrderedCopy, of forwarded: borrowing ForwardedRequest, at wall: WallTime)
         -> Bool
     {
         guard let update = forwarded.operation.update(atStep: copy.step) else { return true }
+        let slot = KeySlot(of: update.key.span)
+        guard merges(slot) else { return true }
         if let delta = copy.delta {
             return DeltaMerger(replica: replica).merge(delta, forKey: update.key.span, at: wall)
         }
         let sent: [UInt8]? = if case .store(let value) = update.value { value } else { nil }
         guard let stored = copy.bytes ?? sent else { return true }
         return merge(
-            copy.metadata, stored.span, forKey: update.key.span, in: forwarded.slot, at: wall)
+            copy.metadata, stored.span, forKey: update.key.span, in: slot, at: wall)
     }
 }
 

@@ -190,7 +190,7 @@ extension WireReader {
         if operation.isPlainRead, remainingByteCount > 0 { options.part = try readValuePart() }
         options.postponability = try readPostponability()
         if options.postponability != .never, case .transaction(let attempt) = operation,
-            let locking = attempt.locking
+            let locking = attempt.locking, locking.act != .take
         {
             let previews = try readSlotTransaction().steps
             operation = .transaction(

@@ -10,6 +10,8 @@ struct ForwardedRequest: Sendable {
     /// Who waits for the answer.
     enum Client: Hashable, Sendable {
         case user(OperationID)
+        /// A user's joint request, of which this is the share at `index`.
+        case divided(DividedRequests.Key, index: Int)
         case peer(LinkID, request: UInt64, ForwardingDialect = .current)
     }
 
@@ -27,6 +29,8 @@ struct ForwardedRequest: Sendable {
     var history = RequestForwarder.History()
     /// The request's ticket in ``LockWaits``, if it has waited for a key lock.
     var lockTicket: UInt64?
+    /// Its key in ``DividedRequests``, once it has been divided.
+    var division: DividedRequests.Key?
     /// Entries from other owners that a full store holds beyond its memory limit until the request ends.
     var borrowed: [(key: [UInt8], version: Version)] = []
 
@@ -47,7 +51,7 @@ struct ForwardedRequest: Sendable {
     }
 
     var isForUser: Bool {
-        if case .user = client { true } else { false }
+        if case .peer = client { false } else { true }
     }
 
     /// Sets what the user knows of the size of the answer, and with that when the request may be postponed.
@@ -64,6 +68,21 @@ struct ForwardedRequest: Sendable {
     /// The slots of all its keys.
     var slots: [KeySlot] {
         if case .transaction(let transaction) = operation { transaction.slots } else { [slot] }
+    }
+
+    var hasSeveralSlots: Bool {
+        if case .transaction(let transaction) = operation { transaction.slots.count > 1 } else { false }
+    }
+
+    /// The transaction of a user, if it ``GridReplication/SlotTransaction/isJoint``.
+    var jointTransaction: SlotTransaction? {
+        if case .transaction(let transaction) = operation, transaction.isJoint { transaction } else { nil }
+    }
+
+    /// Whether the slot of any of its keys meets the condition.
+    @inline(__always)
+    func hasSlot(where condition: (KeySlot) -> Bool) -> Bool {
+        hasSeveralSlots ? slots.contains(where: condition) : condition(slot)
     }
 }
 
@@ -175,6 +194,10 @@ enum ForwardedAnswer: Hashable, Sendable {
 enum ForwardingStep: Sendable {
     /// Find the member that executes the request; `rival` is a member that has just claimed to be the primary.
     case route(ForwardedRequest, rival: UInt16? = nil)
+    /// Send each slot of a joint transaction its own way.
+    case divide(ForwardedRequest)
+    /// All shares of a divided request have their answers, and those are visible at this node.
+    case join(ForwardedRequest, CacheAnswer)
     /// Execute the request here, with the findings of a replica query if there was one.
     case decide(ForwardedRequest, after: ReplicaQuery.Findings? = nil)
     /// Fetch the new entries from the member that has executed the request, then answer.

@@ -52,14 +52,15 @@ struct ForwardedRequestExecutor: Sendable {
     private var store: ShardedStore { replica.store }
     private var primaryState: PrimaryState { replica.primaryState }
 
-    /// How long a key lock lasts; it ends early enough that a change which waits for it still meets the write timeout.
     private let lockTime: Duration
     private let writeTimeout: Duration
 
     init(replica: Replica, writeTimeout: Duration = DataPlaneConfiguration().writeTimeout) {
         self.replica = replica
         self.writeTimeout = writeTimeout
-        lockTime = PlantedDefect.endlessLock.isPlanted ? .seconds(3_600) : writeTimeout * 2 / 3
+        lockTime =
+            PlantedDefect.endlessLock.isPlanted
+            ? .seconds(3_600) : CrossSlotTransaction.lockTime(writeTimeout: writeTimeout)
     }
 
     /// Executes a request if this node can trust its own copy, or has just run a replica query.
@@ -82,19 +83,22 @@ struct ForwardedRequestExecutor: Sendable {
         let (locks, keys) = (replica.locks, transaction.keys + locking.keys)
         var outcome = Outcome.made(
             Applied(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
-        let takesLocks = locking.act == .attempt || locking.act == .wait
-        // The former primary may have granted the lock, and a second one here would hold up the commit of its holder.
-        if takesLocks, findings == nil, !transaction.slots.allSatisfy(primaryState.confirmed.contains) {
-            return .needs(.takeover)
-        }
-        // A transaction that has queued renews its lock with its next attempt. Counting from the start of its wait keeps the
-        // queued transactions of a crashed coordinator from each blocking the key for the full lock time.
-        let end = (locking.act == .wait ? forwarded.beganAt : now.instant) + lockTime
-        if takesLocks,
-            !locks.take(
-                keys, for: locking.holder, waitingSince: forwarded.beganAt, until: end, at: now.instant)
-        {
-            return locking.act == .wait ? .locked : .busy
+        let takesLocks = locking.act.takesLocks
+        if takesLocks {
+            // A transaction that has queued renews its lock with its next attempt. Counting from the start of its wait keeps the
+            // queued transactions of a crashed coordinator from each blocking the key for the full lock time.
+            let (start, holder) = (forwarded.beganAt, locking.holder)
+            let end = (locking.act == .wait ? start : now.instant) + lockTime
+            // The former primary may have granted the lock, and a second one here would hold up the commit of its holder.
+            if findings == nil, !transaction.slots.allSatisfy(primaryState.confirmed.contains) {
+                if locks.areFree(keys, for: holder, waitingSince: start, at: now.instant) {
+                    return .needs(.takeover)
+                }
+                return refuse(locking, of: keys, at: now.instant)
+            }
+            guard locks.take(keys, for: holder, waitingSince: start, until: end, at: now.instant) else {
+                return refuse(locking, of: keys, at: now.instant)
+            }
         }
         if locking.act != .release { outcome = try executeUnlessLocked(forwarded, after: findings, at: now) }
         guard case .made(let applied) = outcome else { return outcome }
@@ -108,6 +112,14 @@ struct ForwardedRequestExecutor: Sendable {
             locks.release(keys, of: locking.holder, at: now.instant)
         }
         return outcome
+    }
+
+    /// The outcome of a request for locks that another transaction has, or has waited for longer.
+    private func refuse(_ locking: SlotTransaction.Locking, of keys: [[UInt8]], at now: Instant) -> Outcome {
+        guard locking.act != .wait else { return .locked }
+        // A holder that has found further keys waits next, and two that each kept some of these would wait for each other.
+        replica.locks.release(keys, of: locking.holder, at: now)
+        return .busy
     }
 
     private func executeUnlessLocked(

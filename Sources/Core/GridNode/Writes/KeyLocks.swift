@@ -81,25 +81,33 @@ package final class KeyLocks: Sendable {
         }
     }
 
+    /// Whether `holder` has each key, or nobody has it or has waited for it since before `start`.
+    func areFree(_ keys: [[UInt8]], for holder: UInt64, waitingSince start: Instant, at now: Instant) -> Bool
+    {
+        keys.allSatisfy { key in
+            guard let lock = locks[NearCache.hash(of: key.span)] else { return true }
+            return now < lock.end ? lock.holder == holder : !lock.hasWaiter(olderThan: start)
+        }
+    }
+
     /// Locks all keys until `end`, or none; returns whether it did.
     func take(
         _ keys: [[UInt8]], for holder: UInt64, waitingSince start: Instant, until end: Instant,
         at now: Instant
     ) -> Bool {
-        let hashes = keys.map { NearCache.hash(of: $0.span) }
-        return grants.withLock { grants in
+        grants.withLock { grants in
             guard !grants.isClosed || locks.values.contains(where: { $0.holder == holder && now < $0.end })
             else {
                 return false
             }
-            for case let lock? in hashes.map({ locks[$0] }) where lock.holder != holder || lock.end <= now {
-                if now < lock.end || lock.hasWaiter(olderThan: start) { return false }
-            }
+            guard areFree(keys, for: holder, waitingSince: start, at: now) else { return false }
             if grants.slotEnds.isEmpty { grants.slotEnds = Array(repeating: .zero, count: KeySlot.count) }
-            for (key, hash) in zip(keys, hashes) {
+            for key in keys {
                 let slot = Int(KeySlot(of: key.span).index)
                 grants.slotEnds[slot] = max(grants.slotEnds[slot], end)
-                locks.update(hash) { $0 = Lock(holder: holder, end: end, queue: $0?.queue ?? []) }
+                locks.update(NearCache.hash(of: key.span)) {
+                    $0 = Lock(holder: holder, end: end, queue: $0?.queue ?? [])
+                }
             }
             return true
         }
@@ -172,7 +180,9 @@ package final class KeyLocks: Sendable {
     private func change(_ keys: [[UInt8]], at now: Instant, _ body: (inout Lock) -> Bool) {
         var next: [LockWaiter] = []
         for key in keys {
-            locks.update(NearCache.hash(of: key.span)) { held in
+            let hash = NearCache.hash(of: key.span)
+            guard locks.mayContain(hash) else { continue }
+            locks.update(hash) { held in
                 guard var lock = held.take() else { return }
                 if body(&lock), lock.end <= now, let first = lock.queue.first?.waiter, first != next.last {
                     next.append(first)

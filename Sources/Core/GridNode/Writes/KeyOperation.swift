@@ -107,6 +107,10 @@ enum KeyOperation: Hashable, Sendable {
         }
     }
 
+    var needsJointTransactions: Bool {
+        if case .transaction(let transaction) = self { transaction.needsJointTransactions } else { false }
+    }
+
     var editsBits: Bool { (0..<stepCount).contains { update(atStep: $0)?.rule.editsBits == true } }
 
     var boundsCounter: Bool {
@@ -127,7 +131,7 @@ enum KeyOperation: Hashable, Sendable {
         case .read: true
         case .update(let update): mayBeLarge(.update(update))
         case .transaction(let transaction):
-            (transaction.locking?.previews ?? transaction.steps).contains(where: mayBeLarge)
+            transaction.postponableSteps.contains(where: mayBeLarge)
         }
     }
 

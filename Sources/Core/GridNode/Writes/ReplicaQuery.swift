@@ -54,8 +54,8 @@ struct ReplicaQuery: ~Copyable {
         var findings: Findings
         /// One for each of `queryRequests`.
         var queryResults: [ReplicaQueryResults]
-        /// Whether this node or a respondent has the slot synced, so that finding no entry proves that the key is absent.
-        var isSynced: Bool
+        /// For each key, whether this node or a respondent has its slot synced, so that finding no entry proves that it is absent.
+        var isSynced: [Bool]
         var tally: TakeoverTally
     }
 
@@ -108,7 +108,7 @@ struct ReplicaQuery: ~Copyable {
         let queryRequests = queryRequests(for: forwarded, reason, isBrief: !isFetch)
         var nodes =
             source.map { [ownership.table.index(of: $0)].compactMap { $0 } }
-            ?? respondents(of: forwarded, reason, ownership)
+            ?? respondents(of: queryRequests.map(\.slot), reason, ownership)
         if reason == .standIn, !isFetch, let primary = ownership.ordering.primary(of: forwarded.slot) {
             // The stand-in does not wait for the silent primary again, but tells it, so that it marks the slot as unconfirmed.
             nodes.removeAll { $0 == primary }
@@ -126,7 +126,7 @@ struct ReplicaQuery: ~Copyable {
                 historyCheckRevision: replica.historyCheck.revision,
                 round: PeerRound(asking: nodes, in: ownership), findings: Findings(ownership: ownership),
                 queryResults: queryRequests.map { queryResults(for: $0, reason) },
-                isSynced: forwarded.slots.allSatisfy(replica.isSynced),
+                isSynced: queryRequests.map { replica.isSynced($0.slot) },
                 tally: TakeoverTally(ownership, respondentCount: nodes.count)))
         if isFetch { fetches.append(key) }
         return advance(key, over: &rpc, at: now)
@@ -146,7 +146,7 @@ struct ReplicaQuery: ~Copyable {
             }
             poll.round.noteAnswer(from: node, over: rpc)
             poll.tally.add(queryResponse, of: node)
-            if queryResponse.isSynced { poll.isSynced = true }
+            if queryResponse.isSynced { poll.isSynced[index] = true }
             let (queryRequest, ownership) = (poll.queryRequests[index], poll.round.ownership)
             let slot = KeySlot(of: queryRequest.key.span)
             if queryResponse.holdsKey, !ownership.table.owns(node, slot) {
@@ -176,11 +176,11 @@ struct ReplicaQuery: ~Copyable {
     /// keeps the slot unconfirmed.
     func releaseFormerLocks(of forwarded: ForwardedRequest, over rpc: inout PeerRPC, at now: Moment) {
         guard let locking = forwarded.operation.locking, locking.releasesKeys,
-            !replica.primaryState.confirmed.contains(forwarded.slot)
+            forwarded.hasSlot(where: { !replica.primaryState.confirmed.contains($0) })
         else { return }
         let ownership = replica.ownership
         let keys = locking.act == .commit ? locking.keys.filter { !$0.isEmpty } : forwarded.operation.keys
-        for node in respondents(of: forwarded, .takeover, ownership)
+        for node in respondents(of: forwarded.slots, .takeover, ownership)
         where rpc.member(node, of: ownership, supports: .ordering) {
             for key in keys {
                 rpc.tell(ownership.addresses[Int(node)], kind: DataKind.replicaQuery, at: now) {
@@ -212,10 +212,11 @@ struct ReplicaQuery: ~Copyable {
     private func queryRequests(for forwarded: ForwardedRequest, _ reason: Reason, isBrief: Bool)
         -> [ReplicaQueryRequest]
     {
-        let sorted = (reason == .eviction ? forwarded.operation.consultedKeys : forwarded.operation.keys)
-            .sorted {
-                $0.lexicographicallyPrecedes($1)
-            }
+        var keys = reason == .eviction ? forwarded.operation.consultedKeys : forwarded.operation.keys
+        if !reason.heedsVetoes, forwarded.hasSlot(where: replica.owns) {
+            keys.removeAll { !replica.owns(KeySlot(of: $0.span)) }
+        }
+        let sorted = keys.sorted { $0.lexicographicallyPrecedes($1) }
         let wantsEntries = if case .copying = reason { true } else { !forwarded.operation.isBlind }
         return sorted.indices.filter { $0 == 0 || sorted[$0] != sorted[$0 - 1] }.map { index in
             let key = sorted[index]
@@ -223,7 +224,7 @@ struct ReplicaQuery: ~Copyable {
                 key: key, wantsEntry: wantsEntries,
                 known: replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version,
                 wantsWatermark: reason == .takeover,
-                isOfLockHolder: forwarded.operation.locking?.takesSteps == true,
+                isOfLockHolder: forwarded.operation.locking?.isOfHolder == true,
                 isBrief: isBrief && wantsEntries, lockHolder: forwarded.operation.locking?.holder)
         }
     }
@@ -241,10 +242,10 @@ struct ReplicaQuery: ~Copyable {
         return ReplicaQueryResults(known: nil, veto: veto)
     }
 
-    private func respondents(of forwarded: ForwardedRequest, _ reason: Reason, _ ownership: Ownership)
+    private func respondents(of slots: [KeySlot], _ reason: Reason, _ ownership: Ownership)
         -> [UInt16]
     {
-        forwarded.slots.reduce(into: []) { nodes, slot in
+        slots.reduce(into: []) { nodes, slot in
             let areOwnersEnough =
                 reason == .eviction
                 || reason == .standIn && replica.isSynced(slot) && !replica.isPlacementDue
@@ -267,8 +268,15 @@ struct ReplicaQuery: ~Copyable {
             return .answer(poll.forwarded, .timedOut(silent: silent))
         }
         let age = now.instant.elapsed(since: poll.beganAt)
+        let asksOwners = poll.reason == .eviction && !poll.isFetch && poll.forwarded.hasSeveralSlots
         poll.round.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now) { node, rpc in
-            Self.ask(queryRequests, of: node, in: ownership, for: key, tracedBy: trace, over: &rpc, at: now)
+            // The slots of one primary have different owners, and only those can hold what the primary has evicted.
+            let indices = queryRequests.indices.filter {
+                !asksOwners || ownership.respondents(of: queryRequests[$0].slot, limit: 0).contains(node)
+            }
+            return Self.ask(
+                indices.map { ($0, queryRequests[$0]) }, of: node, in: ownership, for: key, tracedBy: trace,
+                over: &rpc, at: now)
         }
         polls[key] = poll
         guard !poll.round.isOver else { return conclude(key, over: &rpc, at: now) }
@@ -279,12 +287,13 @@ struct ReplicaQuery: ~Copyable {
 
     /// Returns `nil`, and leaves nothing pending, when the connection has no room for all of `queryRequests`.
     private static func ask(
-        _ queryRequests: [ReplicaQueryRequest], of node: UInt16, in ownership: Ownership, for key: Key,
+        _ queryRequests: [(index: Int, ReplicaQueryRequest)], of node: UInt16, in ownership: Ownership,
+        for key: Key,
         tracedBy trace: TraceContext?, over rpc: inout PeerRPC, at now: Moment
     ) -> [PeerRequest.Key]? {
         let dialect = ForwardingDialect(of: node, in: ownership, over: rpc)
         var requests: [PeerRequest.Key] = []
-        for (index, queryRequest) in queryRequests.enumerated() {
+        for (index, queryRequest) in queryRequests {
             let request = rpc.ask(
                 ownership.addresses[Int(node)], kind: dialect.replicaQueryKind,
                 purpose: .write(.queryRequest(key, node: node, index: index)), tracedBy: trace, at: now
@@ -334,10 +343,11 @@ struct ReplicaQuery: ~Copyable {
         if case .copying(let answer) = poll.reason { return .answer(forwarded, .decided(answer)) }
         guard !poll.isFetch else { return .retry(forwarded, after: .again) }
         guard isCurrent, !isBehind || hasHeardOwners(poll) else { return .retry(forwarded, after: .again) }
-        let lacksEntry = zip(poll.queryRequests, poll.queryResults).contains {
-            $0.wantsEntry && $0.known == nil && $1.newest?.entry == nil
+        let lacksEntry = poll.queryRequests.indices.contains {
+            poll.queryRequests[$0].wantsEntry && poll.queryRequests[$0].known == nil
+                && poll.queryResults[$0].newest?.entry == nil && !poll.isSynced[$0]
         }
-        if lacksEntry, !poll.isSynced, !poll.round.missed.isEmpty, poll.reason != .eviction {
+        if lacksEntry, !poll.round.missed.isEmpty, poll.reason != .eviction {
             return retryOrFail(forwarded, after: poll, over: &rpc, at: now)
         }
         if poll.reason == .takeover, poll.round.missed.isEmpty {

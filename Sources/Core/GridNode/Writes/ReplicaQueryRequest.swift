@@ -29,6 +29,8 @@ struct ReplicaQueryRequest: Hashable, Sendable {
     var lockHolder: UInt64?
     /// Whether that transaction has ended, so that the respondent is to release its lock.
     var releasesLock = false
+
+    var slot: KeySlot { KeySlot(of: key.span) }
 }
 
 /// The answer to a ``ReplicaQueryRequest``.

@@ -36,11 +36,17 @@ struct RequestForwarder: ~Copyable {
         /// Whether an unanswered attempt of an idempotent write, which needs no `doubt`, may have been executed.
         fileprivate var isRepeated = false
 
+        /// Whether a member has denied being the primary.
+        fileprivate var isDisputed = false
+
         /// Whether the primary was passed over.
         fileprivate(set) var hasDetoured = false
 
         /// Whether an attempt that has not been answered may have changed something.
         var mayHaveWritten: Bool { isRepeated || doubt != nil }
+
+        /// The history with which a share of the request begins; see ``DividedRequests``.
+        var ofShare: History { History(peerClock: peerClock, cutOff: cutOff) }
 
         /// The doubt that applies to the request: the sender's, which is the earlier one, or else this node's.
         func doubt(inheriting options: ForwardedRequestOptions) -> ForwardedRequestOptions.Doubt? {
@@ -121,12 +127,14 @@ struct RequestForwarder: ~Copyable {
             }
             forwarded.options.nearFloor = nil
         }
+        if forwarded.hasSeveralSlots {
+            return routeTogether(forwarded, isDisputed: rival != nil, in: ownership, over: &rpc, at: now)
+        }
         let isPrimary = ownership.isPrimary(of: forwarded.slot) && forwarded.options.passedOver.isEmpty
         if rival == nil, isPrimary || forwarded.options.insists && !forwarded.isForUser {
             return isPrimary || ownership.owns(forwarded.slot)
                 ? .decide(forwarded) : .retry(forwarded, after: .notPrimary)
         }
-        guard forwarded.slots.count == 1 else { return .answer(forwarded, .decided(.failed(.notReady))) }
         let route = ForwardingRoute(
             of: forwarded, in: ownership, by: relay(for: forwarded, in: ownership, at: now))
         var choice = rival.flatMap {
@@ -166,6 +174,31 @@ struct RequestForwarder: ~Copyable {
             return pause(forwarded, at: now)
         }
         return send(forwarded, choice, route, over: &rpc, at: now)
+    }
+
+    /// Routes a transaction with several slots, which only their common primary executes; nobody passes it on or stands in.
+    @inline(never)
+    private mutating func routeTogether(
+        _ forwarded: ForwardedRequest, isDisputed: Bool, in ownership: Ownership, over rpc: inout PeerRPC,
+        at now: Moment
+    ) -> ForwardingStep? {
+        let (joint, history) = (forwarded.jointTransaction, forwarded.history)
+        let isUndisturbed =
+            joint == nil || !history.isDisputed && history.cutOff == nil && forwarded.division == nil
+        if !isDisputed, isUndisturbed, let node = ownership.ordering.primary(of: forwarded.slot),
+            !forwarded.hasSlot(where: { ownership.ordering.primary(of: $0) != node })
+        {
+            guard node != ownership.localIndex else { return .decide(forwarded) }
+            let hasRelay = replica.recentWrites.hasUnordered(at: now.wall) && ownership.proximity.spansZones
+            if joint != nil, !hasRelay, rpc.mayAnswer(ownership.addresses[Int(node)], at: now) {
+                let choice = ForwardingRoute.Choice(node: node, skipped: [])
+                return send(
+                    forwarded, choice, ForwardingRoute(of: forwarded, in: ownership), over: &rpc, at: now)
+            }
+        }
+        guard forwarded.isForUser else { return .answer(forwarded, .notPrimary) }
+        return joint?.isRepeatedBySlot == false
+            ? .divide(forwarded) : .answer(forwarded, .decided(.failed(.notReady)))
     }
 
     /// Takes over a request that was sent in a batch; returns the key under which its answer is expected.
@@ -217,6 +250,7 @@ struct RequestForwarder: ~Copyable {
                 && (version == nil || replica.readsFromPrimary)
         case .notPrimary:
             mayGoOn = !isPassedUp && (forwarded.isForUser || !forwarded.options.insists)
+            forwarded.history.isDisputed = true
             if forwarded.options.insists {
                 forwarded.options.passedOver.append(
                     forwarded.history.target.map(OriginTag.init) ?? replica.origin)
@@ -252,7 +286,7 @@ struct RequestForwarder: ~Copyable {
                     || forwarded.isForUser
                         && !AnswerAdoption(replica: replica).mergeDifferences(
                             among: copies, of: forwarded, at: now.wall)
-                : replica.owns(forwarded.slot) && !isMerged
+                : forwarded.hasSlot(where: replica.owns) && !isMerged
             guard lacksCopies, forwarded.operation.isUpdate, forwarded.isForUser else {
                 return .answer(forwarded, answer)
             }
@@ -421,7 +455,7 @@ struct RequestForwarder: ~Copyable {
         }
         if forwarded.isForUser {
             forwarded.options.wantsCopies =
-                ownership.owns(forwarded.slot)
+                forwarded.hasSlot(where: ownership.owns)
                 || rpc.spansZones && dialect.hasTerms
                     && forwarded.operation.update(atStep: 0)?.rule.hidesVersion == true
         }

@@ -67,7 +67,9 @@ struct TransactionEvaluator {
             return .none
         }
         guard case .update(let update) = transaction.steps[number] else {
-            if let held, let value { answers[number] = .found(FoundEntry(held, value, showsLabel: true)) }
+            if let held, let value {
+                answers[number] = .found(FoundEntry(held, value, extent: transaction.steps[number].extent))
+            }
             toldByteCount += answers[number].valueByteCount
             return .none
         }
@@ -156,11 +158,38 @@ extension EntryUpdate {
     }
 }
 
+extension SlotTransaction.Extent {
+    /// The length up to which the bytes of a value are needed.
+    fileprivate var maximumReadByteCount: Int {
+        switch self {
+        case .whole: .max
+        case .brief: CollectionExtent.briefByteCount
+        case .parts(let parts): parts.allSatisfy { $0 == .nothing } ? 0 : .max
+        }
+    }
+}
+
+extension FoundEntry {
+    /// Copies what a step reads; a collection, and a string behind its label, come as they are.
+    fileprivate init(_ held: EntryMetadata, _ bytes: Span<UInt8>, extent: SlotTransaction.Extent) {
+        switch extent {
+        case .parts(let parts) where !held.isCollection && !held.isLabelled:
+            self.init(held, bytes, parts: parts)
+        case .brief
+        where !held.isCollection && !held.isLabelled
+            && held.valueByteCount(storedByteCount: bytes.count) > CollectionExtent.briefByteCount:
+            self.init(held, bytes, parts: [])
+        case .whole, .brief, .parts:
+            self.init(held, bytes, showsLabel: true)
+        }
+    }
+}
+
 extension SlotTransaction.Step {
     fileprivate var plannedUpdate: PlannedUpdate {
         switch self {
-        case .read(let key):
-            PlannedUpdate(key: key, labelUse: .reads)
+        case .read(let key, let extent):
+            PlannedUpdate(key: key, labelUse: .reads, maximumReadByteCount: extent.maximumReadByteCount)
         case .update(let update):
             PlannedUpdate(
                 key: update.key, newValue: update.operand, readsValue: readsValue, isBlind: update.isBlind,

@@ -179,14 +179,16 @@ package struct UpdateDecision {
         }
     }
 
+    /// Whether the value stays within its limit.
+    package func permits(_ edit: BitEdit) -> Bool { edit.writtenEnd <= maximumValueByteCount }
+
     @inline(never)
     private mutating func editBits(
         _ edit: BitEdit?, of live: EntryMetadata?, _ value: Span<UInt8>?, _ expiry: WallTime?,
         _ stamp: () -> Version
     ) -> EntryChange {
         guard let edit else { return leave(.collection(CollectionResult(.unknownOperation))) }
-        let end = edit.writtenEnd
-        guard end <= maximumValueByteCount else { return leave(.tooLong(byteCount: end)) }
+        guard permits(edit) else { return leave(.tooLong(byteCount: edit.writtenEnd)) }
         let (results, pieces) = if let value { edit.apply(to: value) } else { edit.apply(to: Span()) }
         defer { result.edit = .fields(results) }
         return pieces.isEmpty ? .none : splice(pieces, of: live, byteCount: value?.count ?? 0, expiry, stamp)

@@ -36,6 +36,7 @@ struct WriteCoordinator: ~Copyable {
     private var poll: ReplicaQuery
     private var confirmer: WriteConfirmer
     private var lockWaits: LockWaits
+    private var divided = DividedRequests()
     private var paced = Timetable<Paced>()
     /// Reads of users that the primary has not answered.
     private var degradedReads: [ForwardedRequest] = []
@@ -79,12 +80,14 @@ struct WriteCoordinator: ~Copyable {
         if !forwarded.operation.isPlainRead {
             forwarded.options.wantsInvalidation =
                 replica.changeWatch.isWatching && !forwarded.operation.isBlind
-                && !replica.owns(forwarded.slot)
+                && forwarded.hasSlot { !replica.owns($0) }
         }
         if forwarded.operation.labelling == .leasing || forwarded.operation.needsCollections,
-            !replica.owns(forwarded.slot)
+            forwarded.hasSlot(where: { !replica.owns($0) })
         {
-            forwarded.options.awaitsChange = replica.waits.isAwaited(forwarded.operation.key.span)
+            forwarded.options.awaitsChange = forwarded.operation.keys.contains {
+                replica.waits.isAwaited($0.span)
+            }
         }
         let ownership = replica.ownership
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
@@ -132,8 +135,9 @@ struct WriteCoordinator: ~Copyable {
             for key in sent.operation.keys { replica.willBeCopied(key.span, by: holder) }
         }
         if sent.options.awaitsChange, let holder = rpc.outbox(behind: link, in: replica.ownership) {
-            replica.copyHolders.addWaiter(
-                holder, for: NearCache.hash(of: sent.operation.key.span), at: now.wall)
+            for key in sent.operation.keys {
+                replica.copyHolders.addWaiter(holder, for: NearCache.hash(of: key.span), at: now.wall)
+            }
         }
         // The timeout is a little shorter than the sender's, so that the sender still learns which owners were silent.
         let forwarded = ForwardedRequest(
@@ -286,12 +290,16 @@ struct WriteCoordinator: ~Copyable {
             switch consume step {
             case .route(let forwarded, let rival):
                 next = forwarder.route(forwarded, rival: rival, over: &rpc, at: now)
+            case .divide(let forwarded):
+                for share in divided.begin(forwarded) { proceed(.route(share), over: &rpc, at: now) }
             case .decide(let forwarded, let findings):
                 next = decide(forwarded, after: findings, over: &rpc, at: now)
             case .fetchCopies(let forwarded, let answer, let source):
                 next = poll.begin(forwarded, because: .copying(answer), source: source, over: &rpc, at: now)
             case .retry(let forwarded, let answer):
                 next = forwarder.retry(forwarded, after: answer, over: &rpc, at: now)
+            case .join(let forwarded, let answer):
+                finish(forwarded, .decided(answer), isDecidedHere: true, over: &rpc, at: now)
             case .pace(let forwarded, let answer):
                 pace(forwarded, answer, over: &rpc, at: now)
             case .answer(let forwarded, var answer):
@@ -323,9 +331,10 @@ struct WriteCoordinator: ~Copyable {
             case .read(let answer):
                 return .pace(forwarded, answer)
             case .needs(let reason):
-                let isPrimary = replica.ownership.isPrimary(of: forwarded.slot)
+                let ownership = replica.ownership
+                let isPrimary = !forwarded.hasSlot { !ownership.isPrimary(of: $0) }
                 // The placement may have changed since the request was routed.
-                guard isPrimary || replica.ownership.owns(forwarded.slot) else {
+                guard isPrimary || ownership.owns(forwarded.slot) && !forwarded.hasSeveralSlots else {
                     return .retry(forwarded, after: .notPrimary)
                 }
                 return poll.begin(forwarded, because: isPrimary ? reason : .standIn, over: &rpc, at: now)
@@ -378,8 +387,9 @@ struct WriteCoordinator: ~Copyable {
         _ forwarded: ForwardedRequest, _ answer: ForwardedAnswer, over rpc: inout PeerRPC, at now: Moment
     ) {
         let pressure =
-            forwarded.operation.isUpdate
-            ? replica.backPressure.percentage(in: forwarded.slot, replica.ownership, at: now.wall) : 0
+            replica.backPressure.isPossible(at: now.wall) && forwarded.operation.isUpdate
+            ? forwarded.slots.map { replica.backPressure.percentage(in: $0, replica.ownership, at: now.wall) }
+                .max() ?? 0 : 0
         guard pressure > 0 else {
             return finish(forwarded, answer, isDecidedHere: true, over: &rpc, at: now)
         }
@@ -397,6 +407,11 @@ struct WriteCoordinator: ~Copyable {
         switch forwarded.client {
         case .user(let id):
             if case .postponed(let byteCount) = answer {
+                if forwarded.jointTransaction != nil,
+                    byteCount > RequestPostponement.jointByteCount(at: replica)
+                {
+                    return rpc.complete(id, with: .failed(.notReady))
+                }
                 return rpc.postpone(id, as: forwarded.size.postponed(byteCount: byteCount))
             }
             var told = AnswerAdoption(replica: replica).adopt(
@@ -418,7 +433,12 @@ struct WriteCoordinator: ~Copyable {
                 if case .read = forwarded.operation { return degradedReads.append(forwarded) }
                 preconditionFailure("the change of a user ended with \(answer)")
             }
-            rpc.complete(id, with: told)
+            rpc.complete(id, with: forwarded.division.map { divided.end($0, with: told) } ?? told)
+        case .divided(let key, let index):
+            var told = AnswerAdoption(replica: replica).adopt(
+                answer, of: forwarded, isDecidedHere: isDecidedHere, at: now.wall)
+            if told == nil, forwarded.history.mayHaveWritten { told = .failed(.interrupted(writes: true)) }
+            proceed(divided.receive(told, forShare: index, of: key), over: &rpc, at: now)
         case .peer(let link, let request, let dialect):
             rpc.reply(kind: dialect.answerKind, to: request, on: link, at: now) {
                 dialect.write(answer, into: &$0)
@@ -452,7 +472,9 @@ struct WriteCoordinator: ~Copyable {
             }
         case .transaction(let transaction):
             for key in transaction.keys { try replica.check(key: key) }
-            guard !replica.decidesTogether(transaction.slots, under: ownership) else { return }
+            guard !transaction.isJoint, !replica.decidesTogether(transaction.slots, under: ownership) else {
+                return
+            }
             // The caller combined these slots under an ownership that has just been replaced.
             guard transaction.slots.count == 1 else { throw .notReady }
             let maximum = 2 * replica.store.configuration.maximumValueByteCount

@@ -13,6 +13,7 @@ package import GridWire
 ///     5         a count, and an answer for each step
 ///     7         an entry: its version, its expiry in milliseconds (64 bits; `WallTime.maximum` for never), its value as bytes
 ///     8         as 7, and then its label as bytes
+///     9         the length of a string, and then as 7, with the part of the value that was asked for
 ///     40        the `CollectionKind` in one byte, and then as 7
 ///
 /// The previous entry is the byte 0 for none, 1 and an entry as with tag 7, or 2 and an entry as with tag 8. The outcome of the
@@ -37,6 +38,7 @@ private enum AnswerTag {
     static let missing: UInt8 = 6
     static let found: UInt8 = 7
     static let foundWithLabel: UInt8 = 8
+    static let foundPart: UInt8 = 9
     static let foundCollection: UInt8 = 40
 }
 
@@ -71,6 +73,9 @@ extension WireWriter {
             if let kind = entry.kind {
                 write(AnswerTag.foundCollection)
                 write(kind.rawValue)
+            } else if let byteCount = entry.wholeByteCount {
+                write(AnswerTag.foundPart)
+                writeCount(byteCount)
             } else {
                 write(entry.label == nil ? AnswerTag.found : AnswerTag.foundWithLabel)
             }
@@ -162,6 +167,11 @@ extension WireReader {
             return .missing
         case AnswerTag.found, AnswerTag.foundWithLabel:
             return .found(try readFoundEntry(hasLabel: tag == AnswerTag.foundWithLabel))
+        case AnswerTag.foundPart:
+            let byteCount = try readCount(of: "value", maximum: Int(UInt32.max))
+            var entry = try readFoundEntry(hasLabel: false)
+            entry.wholeByteCount = byteCount
+            return .found(entry)
         case AnswerTag.foundCollection:
             let number = try readUInt8()
             var entry = try readFoundEntry(hasLabel: false)

@@ -29,6 +29,7 @@ package struct BitField: Hashable, Sendable {
     }
 
     fileprivate var bits: Range<Int> { Int(offset)..<Int(offset) + Int(width) }
+    fileprivate var bytes: Range<Int> { bits.lowerBound / 8..<(bits.upperBound + 7) / 8 }
 
     /// The lowest bits of `number` as this field reads them.
     fileprivate func truncating(_ number: Int64) -> Int64 {
@@ -64,6 +65,25 @@ package struct BitEdit: Hashable, Sendable {
 
     package init(_ fields: [BitField]) { self.fields = fields }
 
+    /// An edit that writes these bytes, and counts as a change even if the value has them already.
+    ///
+    /// - Precondition: the first piece is not empty.
+    package init(writing pieces: [ValuePiece]) {
+        fields = []
+        for piece in [ValuePiece([~pieces[0].bytes[0]], at: pieces[0].offset)] + pieces {
+            for start in stride(from: 0, to: piece.bytes.count, by: 7) {
+                let bytes = piece.bytes[start...].prefix(7)
+                guard
+                    var field = BitField(
+                        width: UInt8(bytes.count * 8), isSigned: false, at: UInt32((piece.offset + start) * 8)
+                    )
+                else { preconditionFailure("a field of \(bytes.count) bytes") }
+                (field.operation, field.amount) = (.set, bytes.reduce(0) { $0 << 8 | Int64($1) })
+                fields.append(field)
+            }
+        }
+    }
+
     /// `nil` for bytes that no ``operand`` has.
     package init?(operand: Span<UInt8>) {
         var reader = WireReader(operand)
@@ -98,9 +118,23 @@ package struct BitEdit: Hashable, Sendable {
     /// The length to which it makes a shorter value grow; 0 if it only reads.
     package var writtenEnd: Int { writtenRanges.map(\.upperBound).max() ?? 0 }
 
-    private var writtenRanges: [Range<Int>] {
-        fields.filter { $0.operation != .get }.map { $0.bits.lowerBound / 8..<($0.bits.upperBound + 7) / 8 }
+    /// The bytes that it reads or writes, in ascending ranges.
+    package var ranges: [Range<Int>] { ValuePiece.joining(fields.map(\.bytes)) }
+
+    /// The same edit for a value that consists of only the bytes in ``ranges``.
+    package var compacted: BitEdit {
+        var (edit, ranges, skippedCount, end) = (self, ranges[...], 0, 0)
+        for index in fields.indices.sorted(by: { fields[$0].offset < fields[$1].offset }) {
+            if fields[index].bytes.lowerBound >= end, let range = ranges.popFirst() {
+                (skippedCount, end) = (skippedCount + range.lowerBound - end, range.upperBound)
+            }
+            edit.fields[index].offset -= UInt32(skippedCount * 8)
+        }
+        return edit
     }
+
+    /// The bytes that it writes; the ranges may overlap.
+    package var writtenRanges: [Range<Int>] { fields.filter { $0.operation != .get }.map(\.bytes) }
 
     /// What each operation returns, and the new bytes of the written fields; no pieces if the value stays as it is.
     package func apply(to value: Span<UInt8>) -> (results: [Int64?], pieces: [ValuePiece]) {

@@ -230,6 +230,18 @@ package struct FoundEntry: Hashable, Sendable {
         if start > 0 { label = [UInt8](copying: bytes.extracting(first: start)) }
     }
 
+    /// Copies these parts of a string, one after the other; a request for more than the whole value gets that instead.
+    package init(_ held: EntryMetadata, _ value: Span<UInt8>, parts: [ValuePart]) {
+        self.init(value: [], version: held.version, expiry: held.expiry)
+        let byteCount = held.valueByteCount(storedByteCount: value.count)
+        guard SlotTransaction.Extent.parts(parts).byteCount(of: byteCount) < byteCount else {
+            self.value = [UInt8](copying: value)
+            return
+        }
+        wholeByteCount = byteCount
+        for part in parts { self.value.append(copying: value.extracting(part.range(inByteCount: byteCount))) }
+    }
+
     package var parsedLabel: EntryLabel? { label.flatMap { EntryLabel(beginning: $0.span) } }
 }
 

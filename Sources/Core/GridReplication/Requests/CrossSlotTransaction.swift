@@ -1,12 +1,10 @@
-private import GridIdentity
-
 /// Carries out a ``SlotTransaction`` whose keys have several primaries: it locks and validates at all of them, then commits at all.
 ///
 ///     var next = transaction.begin()
 ///     while case .ask(let requests) = next { next = transaction.receive(perform(requests)) }
 ///
-/// It tries to lock all slots at once. If one is busy, it releases the higher ones and waits for that one. So no transaction
-/// waits while it holds a higher slot, which rules out deadlocks. Locks time out at their primaries, so no state here has to
+/// It tries to lock all ``TransactionParts`` at once. If one is busy, it releases the later ones and waits for that one. So no transaction
+/// waits while it holds a later part, which rules out deadlocks. Locks time out at their primaries, so no state here has to
 /// survive a crash.
 ///
 /// If a primary postpones its part because the reads are large, all locks are released before the next attempt. The driver
@@ -27,26 +25,29 @@ package struct CrossSlotTransaction: Sendable {
         case ended(Outcome)
     }
 
-    /// What is done once all keys are locked.
     package enum Aim: Hashable, Sendable {
+        /// Lock the keys, and carry out the steps.
         case commit
-        /// Carry out the steps, which only read, and keep the locks for a later transaction of the same holder.
+        /// Carry out the steps under locks that the holder took less than ``trustedTime(writeTimeout:)`` ago, and has read under.
+        case commitHeld
+        /// Lock the keys, carry out the steps, which only read, and keep the locks for a later transaction of the same holder.
         case read
-    }
-
-    /// What concerns one slot, or some of its keys if they are very many.
-    private struct Part: Sendable {
-        var keys: [[UInt8]] = []
-        var requirements: [SlotTransaction.Requirement] = []
-        var stepIndices: [Int] = []
+        /// Like ``read``, in one round instead of two if the members can; see ``hasReadOnLocking``.
+        case readOnLocking
+        /// Carry out the steps, which only read, without locks; each part is read at another time.
+        case peek
+        /// Only tell whether the requirements hold, without locks.
+        case check
     }
 
     private enum Phase: Sendable {
         case locking
-        case waiting
+        case waiting(part: Int)
         /// The locks are being released after a postponement.
         case yielding
         case finishing
+        /// Of a peek or a check.
+        case looking
         case releasing(then: Outcome)
     }
 
@@ -54,12 +55,12 @@ package struct CrossSlotTransaction: Sendable {
 
     private static let maximumRestartCount = 3
 
-    private let steps: [SlotTransaction.Step]
+    private let stepCount: Int
     private let holder: UInt64
     private let concern: WriteConcern
-    private let aim: Aim
-    /// In the order of their slots and keys.
-    private var parts: [Part] = []
+    private var aim: Aim
+    private var division: TransactionParts
+    private var parts: [TransactionParts.Part] { division.all }
     private var phase = Phase.locking
     private var waitCount = 0
     /// How often the reads have lost their locks.
@@ -68,45 +69,42 @@ package struct CrossSlotTransaction: Sendable {
     /// `holder` names the locks, and is used by no other transaction meanwhile; those of `heldKeys` are released at the end, too.
     package init(
         requiring requirements: [SlotTransaction.Requirement], steps: [SlotTransaction.Step],
-        heldKeys: [[UInt8]] = [], holder: UInt64, concern: WriteConcern, aim: Aim = .commit
+        heldKeys: [[UInt8]] = [], holder: UInt64, concern: WriteConcern, aim: Aim = .commit,
+        joining: SlotJoining? = nil
     ) {
-        self.steps = steps
+        stepCount = steps.count
         self.holder = holder
         self.concern = concern
-        self.aim = aim
-        let keys = requirements.map(\.key) + steps.map(\.key) + heldKeys
-        let slots = keys.map { KeySlot(of: $0.span) }
-        let order = keys.indices.sorted {
-            slots[$0] != slots[$1] ? slots[$0] < slots[$1] : keys[$0].lexicographicallyPrecedes(keys[$1])
-        }
-        let partKeyCount = Self.partKeyCount(of: max(requirements.count, steps.count, heldKeys.count))
-        var latest: KeySlot?
-        for index in order {
-            if parts.last?.keys.last != keys[index] {
-                if exchange(&latest, with: slots[index]) != slots[index]
-                    || parts.last?.keys.count == partKeyCount
-                {
-                    parts.append(Part())
-                }
-                parts[parts.count - 1].keys.append(keys[index])
-            }
-            let (last, step) = (parts.count - 1, index - requirements.count)
-            if step < 0 { parts[last].requirements.append(requirements[index]) }
-            if steps.indices.contains(step) { parts[last].stepIndices.append(step) }
-        }
-        for index in parts.indices { parts[index].stepIndices.sort() }
+        self.aim = aim == .readOnLocking && joining == nil ? .read : aim
+        division = TransactionParts(
+            requiring: requirements, steps: steps, heldKeys: heldKeys, joining: joining)
     }
 
-    /// How many keys go into one request; a transaction that needs several uses small ones, so that none blocks its primary for
-    /// long.
-    package static func partKeyCount(of keyCount: Int) -> Int {
-        keyCount <= SlotTransaction.maximumStepCount ? SlotTransaction.maximumStepCount : 1_024
+    /// How long a key lock lasts; it ends early enough that a change which waits for it still meets the write timeout.
+    package static func lockTime(writeTimeout: Duration) -> Duration { writeTimeout * 2 / 3 }
+
+    /// How long after it has asked for locks a holder may rely on them without asking again.
+    package static func trustedTime(writeTimeout: Duration) -> Duration {
+        lockTime(writeTimeout: writeTimeout) / 4
     }
+
+    /// Whether the last round has both locked and read the keys.
+    ///
+    /// The reads are then atomic only if that round took less than ``trustedTime(writeTimeout:)``; otherwise the first lock may have
+    /// timed out before the last was taken.
+    package var hasReadOnLocking: Bool { aim == .readOnLocking }
 
     package mutating func begin() -> Progress {
         guard !parts.isEmpty else { return .ended(.decided([])) }
-        phase = .locking
-        return .ask(parts.map { request(.attempt, $0) })
+        switch aim {
+        case .commit, .read: return ask(.attempt, in: .locking)
+        case .readOnLocking: return ask(.take, in: .locking)
+        case .peek: return ask(nil, in: .looking)
+        case .check: return ask(.check, in: .looking)
+        case .commitHeld:
+            aim = .commit
+            return finish()
+        }
     }
 
     /// Gives up the locks that the holder has, without doing anything.
@@ -115,7 +113,18 @@ package struct CrossSlotTransaction: Sendable {
     /// Takes the answers to the latest requests, in their order.
     package mutating func receive(_ answers: [CacheAnswer]) -> Progress {
         switch phase {
+        case .locking, .looking, .waiting:
+            let awaited: Int? = if case .waiting(let index) = phase { index } else { nil }
+            let isSeparated = division.separate { index in
+                (awaited == nil ? answers[index] : index == awaited ? answers[0] : nil) == .failed(.notReady)
+            }
+            if isSeparated { return begin() }
+        case .yielding, .finishing, .releasing: break
+        }
+        switch phase {
         case .locking: return receiveLocks(answers)
+        case .looking:
+            return .ended(answers.lazy.compactMap(obstacle).first ?? .decided(results(of: answers)))
         case .waiting: return obstacle(answers[0]).map { release(then: $0) } ?? begin()
         case .yielding: return begin()
         case .finishing: return receiveResults(answers)
@@ -124,6 +133,11 @@ package struct CrossSlotTransaction: Sendable {
     }
 
     private mutating func receiveLocks(_ answers: [CacheAnswer]) -> Progress {
+        // Only a commit that adds something has to fail at a full primary.
+        if aim == .readOnLocking, answers.contains(.failed(.outOfMemory)) {
+            aim = .read
+            return begin()
+        }
         let decided = answers.indices.filter {
             answers[$0] != SlotTransaction.busyAnswer && answers[$0].postponedSize == nil
         }
@@ -132,20 +146,23 @@ package struct CrossSlotTransaction: Sendable {
         }
         if answers.contains(where: { $0.postponedSize != nil }) {
             // The holder may have locks from an earlier attempt or transaction in any part.
-            phase = .yielding
-            return .ask(parts.map { request(.release, $0) })
+            return ask(.release, in: .yielding)
         }
-        guard let busy = answers.firstIndex(of: SlotTransaction.busyAnswer) else {
-            phase = .finishing
-            let changingCount = changingParts.count
-            return .ask(
-                parts.map {
-                    request(
-                        aim == .read ? .use : $0.stepIndices.isEmpty ? .release : .commit, $0,
-                        mayDecline: changingCount == (isChanging($0) ? 1 : 0))
-                })
+        if let busy = answers.firstIndex(of: SlotTransaction.busyAnswer) {
+            return wait(for: busy, after: answers)
         }
-        return wait(for: busy, after: answers)
+        return aim == .readOnLocking ? .ended(.decided(results(of: answers))) : finish()
+    }
+
+    private mutating func finish() -> Progress {
+        phase = .finishing
+        let changingCount = parts.count(where: \.isChanging)
+        return .ask(
+            parts.map {
+                request(
+                    aim == .read ? .use : $0.stepIndices.isEmpty ? .release : .commit, $0,
+                    mayDecline: changingCount == ($0.isChanging ? 1 : 0))
+            })
     }
 
     private mutating func wait(for busy: Int, after answers: [CacheAnswer]) -> Progress {
@@ -153,7 +170,7 @@ package struct CrossSlotTransaction: Sendable {
         guard waitCount <= 64 + parts.count else {
             return release(then: .refused(.overloaded(pending: waitCount, maximum: waitCount - 1)))
         }
-        phase = .waiting
+        phase = .waiting(part: busy)
         let higher = (busy + 1..<parts.count).filter { answers[$0] != SlotTransaction.busyAnswer }
         return .ask([request(.wait, parts[busy])] + higher.map { request(.release, parts[$0]) })
     }
@@ -165,18 +182,18 @@ package struct CrossSlotTransaction: Sendable {
     }
 
     private mutating func receiveResults(_ answers: [CacheAnswer]) -> Progress {
-        if let lost = answers.firstIndex(of: SlotTransaction.busyAnswer), changingParts.isEmpty {
+        if let lost = answers.firstIndex(of: SlotTransaction.busyAnswer), !parts.contains(where: \.isChanging)
+        {
             restartCount += 1
             guard restartCount <= Self.maximumRestartCount else {
                 return release(then: .refused(.overloaded(pending: restartCount, maximum: restartCount - 1)))
             }
             return wait(for: lost, after: answers)
         }
-        var results = [CacheAnswer](repeating: .missing, count: steps.count)
         for (part, answer) in zip(parts, answers) where !part.stepIndices.isEmpty {
-            guard case .decided(let made?) = answer else {
+            guard case .decided(.some) = answer else {
                 let outcome = obstacle(answer) ?? .decided(nil)
-                let changing = changingParts
+                let changing = parts.filter(\.isChanging)
                 // If the only part that changes anything has declined, nothing was done.
                 let isSole = changing.count == 1 && changing[0].keys == part.keys && outcome == .decided(nil)
                 guard !changing.isEmpty, !isSole else { return release(then: outcome) }
@@ -184,38 +201,33 @@ package struct CrossSlotTransaction: Sendable {
                     if case .refused(let failure) = outcome { failure } else { nil }
                 return .ended(.torn(failure))
             }
+        }
+        return .ended(.decided(results(of: answers)))
+    }
+
+    /// The answers of the parts, in the order of the steps.
+    private func results(of answers: [CacheAnswer]) -> [CacheAnswer] {
+        var results = [CacheAnswer](repeating: .missing, count: stepCount)
+        for case (let part, .decided(let made?)) in zip(parts, answers) {
             for (index, result) in zip(part.stepIndices, made) { results[index] = result }
         }
-        return .ended(.decided(results))
+        return results
     }
-
-    private var changingParts: [Part] { parts.filter(isChanging) }
-
-    private func isChanging(_ part: Part) -> Bool { part.stepIndices.contains { steps[$0].isUpdate } }
 
     private mutating func release(then outcome: Outcome) -> Progress {
-        guard !parts.isEmpty else { return .ended(outcome) }
-        phase = .releasing(then: outcome)
-        return .ask(parts.map { request(.release, $0) })
+        parts.isEmpty ? .ended(outcome) : ask(.release, in: .releasing(then: outcome))
     }
 
-    private func request(_ act: SlotTransaction.Locking.Act, _ part: Part, mayDecline: Bool = false)
-        -> CacheRequest
-    {
-        let hasSteps = (act == .use || act == .commit) && !part.stepIndices.isEmpty
-        // A commit releases the keys that it names, and so names them all. A locked key can still expire or be flushed. A commit that
-        // may decline for that also names the empty key, which is never locked, and so has its requirements checked again.
-        var named = act != .commit ? [] : mayDecline ? part.keys + [[]] : part.keys
-        if act == .attempt, let growing = part.stepIndices.first(where: { steps[$0].mayGrow }) {
-            named = [steps[growing].key]
-        }
-        let previews =
-            act == .attempt ? part.stepIndices.compactMap { steps[$0].preview } : []
-        return .transaction(
-            SlotTransaction(
-                requiring: act == .release ? [] : part.requirements,
-                steps: hasSteps ? part.stepIndices.map { steps[$0] } : part.keys.map { .read(key: $0) },
-                locking: SlotTransaction.Locking(act, holder: holder, keys: named, previews: previews)),
+    private mutating func ask(_ act: SlotTransaction.Locking.Act?, in phase: Phase) -> Progress {
+        self.phase = phase
+        return .ask(parts.map { request(act, $0) })
+    }
+
+    private func request(
+        _ act: SlotTransaction.Locking.Act?, _ part: TransactionParts.Part, mayDecline: Bool = false
+    ) -> CacheRequest {
+        .transaction(
+            division.transaction(act, of: part, holder: holder, mayDecline: mayDecline),
             concern: act == .commit ? concern : .one)
     }
 }

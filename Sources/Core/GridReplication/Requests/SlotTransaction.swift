@@ -1,13 +1,13 @@
 package import GridDeterminism
 package import GridIdentity
-import GridStore
+package import GridStore
 package import GridVersioning
 
 /// Reads and changes of keys that one owner carries out together.
 ///
 /// No other change that this owner decides or receives comes in between. The other owners get the results like those of
-/// single changes, one after the other. Keys of several slots may be in it when the node that is asked is the first owner of
-/// all; it never sends such a transaction to another node.
+/// single changes, one after the other. Keys of several slots may be in it when one node is the primary of all; unless
+/// the transaction ``isJoint``, that must be the node that is asked.
 package struct SlotTransaction: Hashable, Sendable {
     /// The limit on steps, and on requirements; it bounds how long a transaction holds up other requests.
     package static let maximumStepCount = 16_384
@@ -35,20 +35,40 @@ package struct SlotTransaction: Hashable, Sendable {
         }
     }
 
+    /// How much of a string a step reads; an answer without the whole value has a ``FoundEntry/wholeByteCount``.
+    package enum Extent: Hashable, Sendable {
+        case whole
+        /// The whole value, or none of it if it is longer than ``GridStore/CollectionExtent/briefByteCount`` and has no label.
+        case brief
+        /// These parts, one after the other.
+        case parts([ValuePart])
+
+        /// How many bytes of a string of that length it covers.
+        package func byteCount(of wholeByteCount: Int) -> Int {
+            switch self {
+            case .whole: wholeByteCount
+            case .brief: wholeByteCount > CollectionExtent.briefByteCount ? 0 : wholeByteCount
+            case .parts(let parts): parts.reduce(0) { $0 + $1.range(inByteCount: wholeByteCount).count }
+            }
+        }
+    }
+
     package enum Step: Hashable, Sendable {
         /// Answered by ``CacheAnswer/found(_:)`` or ``CacheAnswer/missing``.
-        case read(key: [UInt8])
+        case read(key: [UInt8], extent: Extent = .whole)
         /// Answered by ``CacheAnswer/updated(_:)``.
         case update(EntryUpdate)
 
         package var key: [UInt8] {
             switch self {
-            case .read(let key): key
+            case .read(let key, _): key
             case .update(let update): update.key
             }
         }
 
         package var isUpdate: Bool { if case .update(let update) = self { !update.isRead } else { false } }
+
+        package var extent: Extent { if case .read(_, let extent) = self { extent } else { .whole } }
 
         /// Whether it may make the owners hold more.
         package var mayGrow: Bool {
@@ -119,6 +139,11 @@ package struct SlotTransaction: Hashable, Sendable {
             case release = 4
             /// Tell whether the requirements hold once no key is locked; the steps only name keys.
             case check = 5
+            /// Like ``attempt``, and carry out the steps, which only read; a primary without room for any write refuses.
+            case take = 6
+
+            /// Whether it locks keys.
+            package var takesLocks: Bool { self == .attempt || self == .wait || self == .take }
         }
 
         package let act: Act
@@ -136,7 +161,10 @@ package struct SlotTransaction: Hashable, Sendable {
         }
 
         /// Whether the steps are carried out.
-        package var takesSteps: Bool { act == .use || act == .commit }
+        package var takesSteps: Bool { isOfHolder || act == .take }
+
+        /// Whether the steps rely on locks that were taken earlier.
+        package var isOfHolder: Bool { act == .use || act == .commit }
 
         package var releasesKeys: Bool { act == .commit || act == .release }
 
@@ -155,21 +183,26 @@ package struct SlotTransaction: Hashable, Sendable {
     package let steps: [Step]
     /// The slots of the keys in ascending order, each once.
     package let slots: [KeySlot]
+    /// Whether it is a part of a ``CrossSlotTransaction`` that has several slots only to save requests.
+    ///
+    /// While those slots have one primary that answers, the part is sent to it. Otherwise a request that ``isRepeatedBySlot``
+    /// fails as not ready, and any other is divided on its way.
+    package let isJoint: Bool
 
     /// Makes a transaction.
     ///
     /// - Precondition: there is a step.
     package init(
         requiring requirements: [Requirement] = [], steps: [Step], locking: Locking? = nil,
-        script: [UInt8]? = nil
+        script: [UInt8]? = nil, isJoint: Bool = false
     ) {
+        self.isJoint = isJoint
         self.script = script
         self.locking = locking
         precondition(!steps.isEmpty, "a transaction without steps")
         self.requirements = requirements
         self.steps = steps
-        let slots = (requirements.map(\.key) + steps.map(\.key)).map { KeySlot(of: $0.span) }.sorted()
-        self.slots = slots.indices.filter { $0 == 0 || slots[$0] != slots[$0 - 1] }.map { slots[$0] }
+        slots = KeySlot.all(of: requirements.map(\.key) + steps.map(\.key))
     }
 
     /// Has a sidecar run `script` on `keys`, which are distinct and in one slot.
@@ -187,11 +220,41 @@ package struct SlotTransaction: Hashable, Sendable {
     /// The keys in the order in which they are named; some may be there twice.
     package var keys: [[UInt8]] { requirements.map(\.key) + steps.map(\.key) }
 
+    /// Whether the caller takes care of a joint request that cannot be sent; only it knows the order in which to wait for locks.
+    package var isRepeatedBySlot: Bool { locking.map { $0.act.takesLocks || $0.act == .check } ?? true }
+
+    /// The steps whose answers may be too large for the request to be carried out at once; a holder of locks cannot be postponed.
+    package var postponableSteps: [Step] {
+        guard let locking, locking.act != .take else { return steps }
+        return locking.previews
+    }
+
+    /// Whether only a member with ``GridIdentity/Capabilities/jointTransactions`` understands it.
+    package var needsJointTransactions: Bool {
+        slots.count > 1 || locking?.act == .take
+            || [steps, locking?.previews ?? []].contains { $0.contains { $0.extent != .whole } }
+    }
+
     /// Whether a step may change something.
     package var isUpdate: Bool { steps.contains(where: \.isUpdate) }
 
     /// How many bytes of keys and values there are.
     package var byteCount: Int {
         requirements.reduce(0) { $0 + $1.key.count } + steps.reduce(script?.count ?? 0) { $0 + $1.byteCount }
+    }
+}
+
+extension KeySlot {
+    /// The slots of these keys in ascending order, each once.
+    package static func all(of keys: [[UInt8]]) -> [KeySlot] {
+        guard keys.count > 1 else { return keys.map { KeySlot(of: $0.span) } }
+        // Many keys are ordered by a bitmap, in linear time.
+        guard keys.count < 64 else {
+            var slots = SlotSet()
+            for key in keys { slots.insert(KeySlot(of: key.span)) }
+            return slots.sorted
+        }
+        let slots = keys.map { KeySlot(of: $0.span) }.sorted()
+        return slots.indices.filter { $0 == 0 || slots[$0] != slots[$0 - 1] }.map { slots[$0] }
     }
 }

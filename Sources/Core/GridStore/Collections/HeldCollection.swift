@@ -59,7 +59,7 @@ struct HeldCollection: ~Copyable {
         guard let version, editor.hasChanged || run.head.code == .apply && result.status == .done else {
             location?.entry.noteUse()
             // A trial is rolled back, but may have moved records, so the header has to be saved.
-            if isInPlace, run.head.code == .trial, let held = location?.entry.metadata {
+            if isInPlace, run.head.isTrial, let held = location?.entry.metadata {
                 try store(editor.body, held.version, held.expiry, in: &shard)
             }
             return CollectionReport(result: result)

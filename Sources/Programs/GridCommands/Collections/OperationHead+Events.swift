@@ -36,7 +36,8 @@ extension OperationHead {
         case .insertBeside: return "linsert"
         case .expire: return options.contains(.removes) ? "hdel" : first == 0 ? "hpersist" : "hexpire"
         case .putExpiring: return options.contains(.removes) ? "hdel" : "hset"
-        case .count, .expiries, .get, .list, .scan, .rank, .locate, .export, .trial, .replace, .apply:
+        case .count, .expiries, .get, .list, .scan, .rank, .locate, .export, .trial, .trials, .replace,
+            .apply:
             return nil
         }
     }

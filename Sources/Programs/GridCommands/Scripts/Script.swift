@@ -1,5 +1,4 @@
 private import CGridLua
-import GridDeterminism
 private import Synchronization
 
 /// A script of a client, and the digest by which clients name it.
@@ -16,8 +15,7 @@ final class Script: Equatable, Sendable {
     private let hasHeader: Bool
     /// The SHA-1 digest of the text in lower-case hexadecimal digits.
     let digest: String
-    /// Until when the script is not sent to its primary, in milliseconds of the wall clock.
-    private let avoidsPrimaryUntil = Atomic<UInt64>(0)
+    let habits = ScriptHabits()
     private let proof = Atomic(Proof.untried)
 
     init(_ text: [UInt8]) {
@@ -42,15 +40,6 @@ final class Script: Equatable, Sendable {
         let isProven = code.count <= Self.maximumScannedByteCount && ScriptScanner(code).usesOnlyFirstKey
         proof.store(isProven ? .found : .failed, ordering: .relaxed)
         return isProven
-    }
-
-    /// Makes the script run at the entry node for the next ten seconds, because it has needed more than its declared keys.
-    func avoidPrimary(from now: WallTime) {
-        avoidsPrimaryUntil.store((now + .seconds(10)).milliseconds, ordering: .relaxed)
-    }
-
-    func avoidsPrimary(at now: WallTime) -> Bool {
-        now.milliseconds < avoidsPrimaryUntil.load(ordering: .relaxed)
     }
 
     static func == (left: Script, right: Script) -> Bool { left.text == right.text }

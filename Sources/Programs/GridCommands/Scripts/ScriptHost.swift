@@ -83,7 +83,7 @@ final class ScriptHost: Sendable {
     }
 
     /// Returns `nil` when the script needs more than its keys, has reached a limit in the last ten seconds, or cannot be read.
-    func run(_ bytes: Span<UInt8>, _ input: ScriptRunner.Input, reading reader: ScriptRunner.CollectionReader)
+    func run(_ bytes: Span<UInt8>, _ input: ScriptRunner.Input, reading reader: ScriptRunner.Reader)
         -> ScriptRunner.Output?
     {
         guard let call = ScriptCall(bytes),

@@ -19,6 +19,7 @@ struct ScriptInterpreter: Sendable {
         let selected = (client.keySpace, client.followsRedirections)
         swap(&client.reply, &replies)
         client.isScripted = true
+        workspace.expectCommands(forByteCount: bytes.count - call.code.upperBound)
         let outcome = call.run(
             bytes, speaking: replies.version, as: client.configuration.advertisedRedisVersion,
             seed: client.random.next(),

@@ -45,7 +45,8 @@ struct ScriptRequest: Sendable {
     /// With which concern the primary of `keys` is to run the script; `nil` when it has to run at this node.
     func concern(on keys: [[UInt8]], for client: borrowing ClientState) -> WriteConcern? {
         // Monitors, keyspace notifications and tracking observe commands at the entry node, so they require running the script there.
-        guard client.facilities.hostsScripts, !script.avoidsPrimary(at: client.now), client.decidesAtOnce,
+        guard client.facilities.hostsScripts, !script.habits.usesUndeclaredKeys(at: client.now),
+            client.decidesAtOnce,
             client.tracking.mode == nil, client.facilities.replica?.collections.isOpen == true,
             (1..<SlotTransaction.maximumStepCount).contains(keys.count),
             keys.count == 1 || Set(keys.map { KeySlot(of: $0.span) }).count == 1,
@@ -58,7 +59,8 @@ struct ScriptRequest: Sendable {
 
     /// The script as an optimistic transaction, which first tries to send it to the primary if that is allowed.
     var optimisticTransaction: OptimisticTransaction {
-        OptimisticTransaction(of: keys, script: self) { [call, keys] workspace, client throws(CommandError) in
+        OptimisticTransaction(of: keys, script: self, readsBriefly: true) {
+            [call, keys] workspace, client throws(CommandError) in
             guard let parts = ScriptCall(call.span) else {
                 preconditionFailure("a call that was made here cannot be read")
             }

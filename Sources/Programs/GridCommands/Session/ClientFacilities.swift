@@ -15,6 +15,7 @@ package final class ClientFacilities: Sendable {
     package let trackers = TrackerDirectory()
     package let routing: ClientRouting
     let clock: MicrosecondClock
+    let lockTimer: LockTimer
     let pause: ClientPause
     let supervision = Supervision()
     /// The ACL users; if `nil`, every client may do everything.
@@ -31,12 +32,13 @@ package final class ClientFacilities: Sendable {
 
     package init(
         users: UserDirectory? = nil, replica: Replica? = nil, clock: MicrosecondClock = MicrosecondClock(),
-        nodeSeed: UInt64? = nil, collections: CollectionGate? = nil,
+        lockTimer: LockTimer = LockTimer(), nodeSeed: UInt64? = nil, collections: CollectionGate? = nil,
         receiverCount: @escaping @Sendable (Topic) -> Int = { _ in 0 }
     ) {
         self.nodeSeed = nodeSeed ?? replica.map { UInt64(OriginTag(of: $0.node).rawValue) << 32 } ?? 0
         self.receiverCount = receiverCount
         self.clock = clock
+        self.lockTimer = lockTimer
         self.users = users
         self.replica = replica
         self.collections = collections ?? replica?.collections

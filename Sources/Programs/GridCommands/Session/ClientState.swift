@@ -228,8 +228,7 @@ struct ClientState: Sendable {
 
     /// Whether a single primary can execute a ``SlotTransaction`` on these keys.
     func canDecideTogether(_ keys: [[UInt8]]) -> Bool {
-        guard keys.count <= SlotTransaction.maximumStepCount else { return false }
-        return canDecideTogether(slots: Array(Set(keys.map { KeySlot(of: $0.span) })))
+        keys.count <= SlotTransaction.maximumStepCount && canDecideTogether(slots: KeySlot.all(of: keys))
     }
 
     /// The same for distinct slots.

@@ -1,27 +1,26 @@
-import GridDeterminism
 import GridReplication
 import GridStore
-import GridVersioning
 
 /// The uncommitted changes of an ``OptimisticTransaction`` to one collection.
 ///
-/// A small collection is copied. A large one stays at its primary, which runs a *trial* of each operation: it applies the earlier
-/// changes and the operation, and undoes them. So cost follows the operations, not the size. After many trials the draft fetches a copy.
+/// A small collection is copied. A large one stays at its primary, which runs a *trial* of the operations: it applies the earlier
+/// changes and the operations, and undoes them. So cost follows the operations, not the size. Once the trials have cost as much as a
+/// copy, the draft fetches one.
 struct CollectionDraft: Sendable {
-    /// After this many trials, fetching a copy costs less than further round trips.
-    ///
-    /// A run at the primary has no round trips, but each trial replays the earlier changes, so its limit is √(2 × size).
-    private static var maximumTrialCount: Int { 16 }
-
     let kind: CollectionKind
-    /// The key and version of the collection at its primary; `nil` for a new collection.
-    private let source: (key: [UInt8], version: Version, now: WallTime)?
+    /// `nil` for a new collection.
+    private let source: CollectionSource?
     private var copy: CollectionCopy?
     /// Whether the draft replaces the key's value; otherwise its effects are applied to that value.
     private(set) var isReplacement: Bool
     private var effects: [UInt8] = []
-    private var trialCount = 0
-    private var trialLimit = Self.maximumTrialCount
+    /// See ``CollectionFindings``.
+    private var state = 0
+    /// Stands for the collection from the first operation on whose outcome is unknown; it begins empty.
+    private var guess: CollectionCopy?
+    /// How often a run at the primary has had its earlier changes applied again, and how often it may.
+    private var replayCount = 0
+    private var replayLimit = CollectionFindings.minimumTrialCount
 
     /// A new collection.
     init(_ copy: CollectionCopy, isReplacement: Bool) {
@@ -31,33 +30,28 @@ struct CollectionDraft: Sendable {
         self.isReplacement = isReplacement
     }
 
-    /// Creates a draft of the collection that was read under `key`; `flat` is its serialized form, if the read returned that.
-    init(_ kind: CollectionKind, flat: [UInt8], of key: [UInt8], _ version: Version, at now: WallTime) {
-        self.kind = kind
-        source = (key, version, now)
-        copy = CollectionCopy(kind, flat: flat, at: now)
+    /// Creates a draft of a collection that was read; `flat` is its serialized form, if the read returned that.
+    init(of source: CollectionSource, flat: [UInt8]) {
+        kind = source.kind
+        self.source = source
+        copy = CollectionCopy(kind, flat: flat, at: source.now)
         isReplacement = false
     }
 
-    /// Carries out an operation, and tells whether it has changed anything; `nil` when the primary has to be asked first.
+    /// Carries out an operation, and tells whether it has changed anything; `nil` when the run is stuck.
     mutating func carryOut(
         _ operand: [UInt8], limit: Int, mayDiverge: Bool, knowing findings: inout OptimisticTransactionResults
-    ) -> (
-        result: CollectionResult, hasChanged: Bool
-    )? {
-        if copy == nil, trialCount == Self.maximumTrialCount, findings.answersAtOnce,
-            let size = question(.init(.count, of: kind)).flatMap({ findings.result(of: $0) })?.number
-        {
-            trialLimit = Int((2 * Double(size)).squareRoot())
+    ) -> (result: CollectionResult, hasChanged: Bool)? {
+        if copy == nil, guess == nil, let source {
+            if !isCopyDue(of: source, knowing: &findings) {
+                return trial(of: operand, on: source, limit: limit, knowing: &findings)
+            }
+            guard fetchCopy(knowing: &findings) else { return nil }
         }
-        let isCopyDue =
-            trialCount >= trialLimit
-            || question(.init(.export, of: kind)).map(findings.knows) == true
-        if copy == nil, isCopyDue, !fetchCopy(knowing: &findings) { return nil }
+        if guess != nil, let source { return guess(operand, on: source, limit: limit, knowing: &findings) }
         guard
             let (result, made) = copy?.carryOut(
                 operand, limit: limit, mayDiverge: mayDiverge, notesEffects: !isReplacement)
-                ?? trial(of: operand, knowing: &findings)
         else { return nil }
         effects += made ?? []
         return (result, made != nil)
@@ -77,29 +71,51 @@ struct CollectionDraft: Sendable {
             isReplacement ? copy?.flatForm ?? [] : effects)
     }
 
-    private func question(_ operation: CollectionOperation) -> EntryUpdate? {
-        source.map { EntryUpdate(key: $0.key, condition: .ifVersion($0.version), operation) }
+    private mutating func isCopyDue(
+        of source: CollectionSource, knowing findings: inout OptimisticTransactionResults
+    )
+        -> Bool
+    {
+        guard findings.answersAtOnce else { return findings.findings(of: source)?.prefersCopy == true }
+        // There are no round trips, but each trial replays the earlier changes, so the limit is √(2 × size).
+        if replayCount == CollectionFindings.minimumTrialCount,
+            let size = findings.result(of: source.read(CollectionOperation(.count, of: kind)))?.number
+        {
+            replayLimit = Int((2 * Double(size)).squareRoot())
+        }
+        return replayCount >= replayLimit
     }
 
-    private mutating func trial(of operand: [UInt8], knowing findings: inout OptimisticTransactionResults)
-        -> (
-            result: CollectionResult, effects: [UInt8]?
-        )?
-    {
-        let trial = CollectionOperation(.trial, of: kind, first: Int64(source?.now.milliseconds ?? 0))
-        guard let question = question(trial.appending(effects, operand)),
-            var result = findings.result(of: question)
-        else { return nil }
-        trialCount += 1
-        let made = result.takeFirstItem()
-        return (result, made.isEmpty ? nil : made)
+    private mutating func trial(
+        of operand: [UInt8], on source: CollectionSource, limit: Int,
+        knowing findings: inout OptimisticTransactionResults
+    ) -> (result: CollectionResult, hasChanged: Bool)? {
+        let outcome =
+            findings.answersAtOnce
+            ? findings.result(of: source.trial(of: [operand], after: effects)).map { .init(ofTrial: $0) }
+            : findings.findings(of: source)?.outcome(of: operand, in: state)
+        guard let outcome else {
+            return findings.answersAtOnce ? nil : guess(operand, on: source, limit: limit, knowing: &findings)
+        }
+        if !effects.isEmpty { replayCount += 1 }
+        state = outcome.state
+        effects += outcome.effects
+        return (outcome.result, !outcome.effects.isEmpty)
+    }
+
+    private mutating func guess(
+        _ operand: [UInt8], on source: CollectionSource, limit: Int,
+        knowing findings: inout OptimisticTransactionResults
+    ) -> (result: CollectionResult, hasChanged: Bool)? {
+        findings.want(operand, on: source, in: state, after: effects, maximumByteCount: limit)
+        if guess == nil { guess = CollectionCopy(kind) }
+        guard findings.guesses, let result = guess?.carryOut(operand, limit: limit).result else { return nil }
+        return (result, false)
     }
 
     private mutating func fetchCopy(knowing findings: inout OptimisticTransactionResults) -> Bool {
-        guard let question = question(CollectionOperation(.export, of: kind)),
-            var result = findings.result(of: question)
-        else { return false }
-        copy = CollectionCopy(kind, flat: result.takeFirstItem(), at: source?.now) ?? CollectionCopy(kind)
+        guard let source, let flat = findings.flatForm(of: source) else { return false }
+        (copy, guess) = (CollectionCopy(kind, flat: flat, at: source.now) ?? CollectionCopy(kind), nil)
         _ = copy?.carryOut(CollectionOperation(.apply, of: kind).appending(effects).bytes, limit: .max / 256)
         return true
     }

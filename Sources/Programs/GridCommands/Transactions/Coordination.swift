@@ -1,4 +1,4 @@
-import GridIdentity
+import GridDeterminism
 import GridNode
 import GridReplication
 
@@ -9,8 +9,14 @@ struct Coordination: Sendable {
         @Sendable (_ steps: [CacheAnswer]?, _ client: inout ClientState) throws(CommandError) ->
         CommandOutcome
 
+    /// Also takes the time at which the last round began, if that has both locked and read the keys.
+    typealias TimedContinuation =
+        @Sendable (_ steps: [CacheAnswer]?, _ lockedAt: Instant?, _ client: inout ClientState)
+        throws(CommandError) ->
+        CommandOutcome
+
     private var transaction: CrossSlotTransaction
-    private let continuation: Continuation
+    private let continuation: TimedContinuation
 
     /// - Precondition: one primary decides its keys, or the client ``ClientState/canLockKeys``.
     static func carryOut(
@@ -28,15 +34,26 @@ struct Coordination: Sendable {
             CrossSlotTransaction(
                 requiring: transaction.requirements, steps: transaction.steps,
                 holder: replica.locks.makeHolder(),
-                concern: client.writeConcern), then: continuation)
+                concern: client.writeConcern, joining: SlotJoining(at: replica)), for: client,
+            then: continuation)
+    }
+
+    /// - Precondition: the transaction has keys.
+    static func carryOut(
+        _ transaction: CrossSlotTransaction, for client: ClientState,
+        then continuation: @escaping Continuation
+    ) -> CommandOutcome {
+        timed(transaction, for: client) { steps, _, client throws(CommandError) in
+            try continuation(steps, &client)
+        }
     }
 
     /// Executes a cross-slot transaction; with `isAbandoned`, only releases the locks of its holder.
     ///
     /// - Precondition: it has keys.
-    static func carryOut(
-        _ transaction: CrossSlotTransaction, isAbandoned: Bool = false,
-        then continuation: @escaping Continuation
+    static func timed(
+        _ transaction: CrossSlotTransaction, isAbandoned: Bool = false, for client: ClientState,
+        then continuation: @escaping TimedContinuation
     ) -> CommandOutcome {
         var coordination = Coordination(transaction: transaction, continuation: continuation)
         guard
@@ -45,15 +62,16 @@ struct Coordination: Sendable {
         else {
             preconditionFailure("a transaction without keys")
         }
-        return coordination.ask(requests)
+        return coordination.ask(requests, at: client.facilities.lockTimer.now())
     }
 
-    private func ask(_ requests: [CacheRequest]) -> CommandOutcome {
+    private func ask(_ requests: [CacheRequest], at start: Instant) -> CommandOutcome {
         .attempt(requests) { answers, client throws(CommandError) in
             var next = self
             switch next.transaction.receive(answers) {
-            case .ask(let requests): return next.ask(requests)
-            case .ended(.decided(let steps)): return try continuation(steps, &client)
+            case .ask(let requests): return next.ask(requests, at: client.facilities.lockTimer.now())
+            case .ended(.decided(let steps)):
+                return try continuation(steps, next.transaction.hasReadOnLocking ? start : nil, &client)
             case .ended(.refused(let failure)): throw CommandError(failure, isUpdate: false)
             case .ended(.torn(let failure)): throw .torn(by: failure)
             }
@@ -84,25 +102,10 @@ extension ClientState {
 
     /// Whether every member supports the key locks of a ``CrossSlotTransaction``.
     var canLockKeys: Bool { facilities.replica?.collections.isOpen == true }
+
 }
 
-extension SlotTransaction {
-    /// Returns single-slot transactions that read `keys` if `requirements` hold; with `locking`, the steps only name the keys.
-    ///
-    /// - Precondition: the key of each requirement is among `keys`.
-    static func reads(of keys: [[UInt8]], requiring requirements: [Requirement], only locking: Locking? = nil)
-        -> [SlotTransaction]
-    {
-        let count = CrossSlotTransaction.partKeyCount(of: keys.count)
-        let required = Dictionary(grouping: requirements, by: \.key)
-        return Dictionary(grouping: keys) { KeySlot(of: $0.span).index }.sorted { $0.key < $1.key }.flatMap {
-            _, keys in
-            stride(from: 0, to: keys.count, by: count).map { start in
-                let part = keys[start...].prefix(count)
-                return SlotTransaction(
-                    requiring: required.isEmpty ? [] : part.flatMap { required[$0] ?? [] },
-                    steps: part.map { .read(key: $0) }, locking: locking)
-            }
-        }
-    }
+extension ClientFacilities {
+    /// `nil` while members of an older release take only the requests of that release.
+    var slotJoining: SlotJoining? { replica.flatMap(SlotJoining.init(at:)) }
 }

@@ -1,5 +1,6 @@
 private import GridCollections
 import GridDeterminism
+import GridNode
 import GridReplication
 import GridStore
 import GridVersioning
@@ -11,6 +12,8 @@ struct EntryCopy: Sendable {
     private let originalExpiry: WallTime?
     private let wasLabelled: Bool
     /// The entry after the commands so far; the elements of a collection that they have used are in the ``draft``.
+    ///
+    /// A string has a `wholeByteCount` and no value until a command needs all of it.
     var current: FoundEntry?
     var draft: CollectionDraft? {
         get { drafts.first }
@@ -22,23 +25,107 @@ struct EntryCopy: Sendable {
     }
     /// Holds at most one draft, in an array because a draft is large and most copies have none.
     private var drafts: [CollectionDraft] = []
+    /// Holds at most one draft, while the value is the original long string with edits.
+    private var strings: [StringDraft] = []
+    /// The checkpoint of the workspace in which it was last used.
+    var checkpoint = 0
     var isUsed = false
     /// Whether a command depended on the original.
     var isRead = false
     var isChanged = false
 
-    init(_ entry: FoundEntry?) {
+    /// Unless it `keepsEdits`, a string that was read whole is committed whole.
+    init(_ entry: FoundEntry?, ofKey key: [UInt8], keepsEdits: Bool) {
         original = entry?.version
         originalExpiry = entry?.expiry
         wasLabelled = entry?.label != nil
         current = entry
+        guard let entry, entry.kind == nil, !wasLabelled,
+            entry.wholeByteCount != nil || keepsEdits && entry.value.count >= StringDraft.minimumByteCount
+        else { return }
+        strings = [StringDraft(of: StringSource(key: key, version: entry.version, byteCount: byteCount))]
     }
 
-    /// The length of the string that the commit would store.
-    var writtenByteCount: Int { isChanged ? current?.value.count ?? 0 : 0 }
+    /// The length of the current string.
+    private var byteCount: Int { current?.wholeByteCount ?? current?.value.count ?? 0 }
+
+    /// Whether it is a string whose value has not been fetched.
+    var isOutline: Bool { current?.wholeByteCount != nil }
+
+    /// How many bytes of a string the commit would write.
+    var writtenByteCount: Int { isChanged ? strings.first?.writtenByteCount(at: byteCount) ?? byteCount : 0 }
+
+    /// Whether a commit of only the edits would cost more than one of the whole string.
+    var isScattered: Bool { strings.first?.isScattered(over: byteCount) ?? false }
+
+    /// The current entry as the store would describe it; an outline counts as compressed, so that its length is known without its bytes.
+    var metadata: EntryMetadata? {
+        guard let version = current?.version else { return nil }
+        let encoding: EntryMetadata.Encoding =
+            current?.kind.map { .collection($0) } ?? current?.wholeByteCount.map {
+                .lz4(uncompressedByteCount: $0)
+            } ?? .raw
+        return EntryMetadata(version: version, expiry: current?.expiry, encoding: encoding)
+    }
+
+    /// Returns the change that an update makes, which is not an operation on a collection.
+    ///
+    /// - Precondition: the value is loaded if the update reads it, unless the update `editsBits`.
+    func decide(
+        _ decision: inout UpdateDecision, operand: [UInt8], editsBits: Bool, as version: Version,
+        knowing findings: inout OptimisticTransactionResults
+    ) -> EntryChange {
+        guard editsBits, isOutline, let edit = BitEdit(operand: operand.span), decision.permits(edit),
+            let held = metadata
+        else {
+            let current = current
+            return decision.decide(held: metadata, value: current?.value.span, operand: operand.span) {
+                version
+            }
+        }
+        // The edit runs on only the bytes that it touches. Those beyond the end of the string are missing there too.
+        let (ranges, compacted) = (edit.ranges, edit.compacted)
+        let (bytes, compactOperand) = (
+            pieces(in: ranges, knowing: &findings).flatMap(\.bytes), compacted.operand
+        )
+        let change = decision.decide(
+            held: EntryMetadata(version: held.version, expiry: held.expiry, encoding: .raw),
+            value: bytes.span,
+            operand: compactOperand.span
+        ) { version }
+        guard case .splice(let written, let version, let expiry) = change else { return change }
+        var edited = bytes
+        written.splice(into: &edited)
+        let pieces = zip(edit.writtenRanges, compacted.writtenRanges).map {
+            ValuePiece(Array(edited[$1]), at: $0.lowerBound)
+        }
+        return .splice(pieces, version: version, expiry: expiry)
+    }
+
+    /// The current bytes of an outline in `ranges`, as far as the string reaches.
+    func pieces(in ranges: [Range<Int>], knowing findings: inout OptimisticTransactionResults) -> [ValuePiece]
+    {
+        strings.first?.pieces(in: ranges.map { $0.clamped(to: 0..<byteCount) }, knowing: &findings) ?? []
+    }
+
+    /// Gives an outline its value; returns `false` if that has to be fetched first.
+    mutating func load(knowing findings: inout OptimisticTransactionResults) -> Bool {
+        guard isOutline else { return true }
+        guard let value = strings.first?.value(knowing: &findings) else { return false }
+        current?.value = value
+        current?.wholeByteCount = nil
+        return true
+    }
+
+    /// Whether the copy lives longer than an original that expires by `time`.
+    func outlivesOriginal(expiringBy time: WallTime) -> Bool {
+        guard let originalExpiry, originalExpiry <= time, let current else { return false }
+        return current.expiry.map { $0 > originalExpiry } ?? true
+    }
 
     mutating func apply(_ change: EntryChange, newValue: [UInt8]) {
         var label = current?.label
+        if !strings.isEmpty, current == nil || current?.kind != nil || !change.keepsBytes { strings = [] }
         switch change {
         case .none, .operate: return
         case .store(let version, let expiry), .claim(let version, let expiry):
@@ -50,7 +137,13 @@ struct EntryCopy: Sendable {
         case .number(let number, let version, let expiry):
             let digits = DecimalDigits(number)
             current = FoundEntry(value: [UInt8](copying: digits.span), version: version, expiry: expiry)
+        case .splice(let pieces, let version, let expiry) where isOutline:
+            strings[0].write(pieces)
+            let byteCount = max(byteCount, pieces.end)
+            current = FoundEntry(value: [], version: version, expiry: expiry)
+            current?.wholeByteCount = byteCount
         case .splice(let pieces, let version, let expiry):
+            if !strings.isEmpty { strings[0].write(pieces) }
             var value = current.take()?.value ?? []
             pieces.splice(into: &value)
             current = FoundEntry(value: value, version: version, expiry: expiry)
@@ -68,17 +161,18 @@ struct EntryCopy: Sendable {
     mutating func prepareDraft(of kind: CollectionKind, key: [UInt8], at now: WallTime) {
         guard draft?.kind != kind else { return }
         if let current, let original {
-            draft = CollectionDraft(kind, flat: current.value, of: key, original, at: now)
+            draft = CollectionDraft(
+                of: CollectionSource(kind: kind, key: key, version: original, now: now), flat: current.value)
         } else {
             draft = CollectionDraft(CollectionCopy(kind), isReplacement: isChanged)
         }
     }
 
-    /// Makes the commit store the whole collection if it outlives an original that expires by `time`, leaving nothing to apply changes to.
+    /// Makes the commit store the whole value if it outlives an original that expires by `time`, leaving nothing to apply changes to.
     mutating func detach(ofKey key: [UInt8], ifOriginalExpiresBy time: WallTime, at now: WallTime) {
-        guard let originalExpiry, originalExpiry <= time, let current, let kind = current.kind,
-            current.expiry.map({ $0 > originalExpiry }) ?? true
-        else { return }
+        guard outlivesOriginal(expiringBy: time), !isOutline else { return }
+        strings = []
+        guard let kind = current?.kind else { return }
         prepareDraft(of: kind, key: key, at: now)
         draft?.detach()
     }
@@ -95,10 +189,21 @@ struct EntryCopy: Sendable {
             return EntryUpdate(key: key, condition: original == nil ? .ifPresent : .always, value: .delete)
         }
         guard current.kind == nil else { return EntryUpdate(key: key, value: .keep, expiry: expiry) }
+        if let string = strings.first, isOutline || !isScattered { return string.update(expiry: expiry) }
         guard current.label == nil, wasLabelled else {
             return EntryUpdate(key: key, condition: .always, storing: current)
         }
         // A store that is conditional on the version would keep the tags.
         return EntryUpdate(key: key, value: current.value, behind: EntryLabel(tags: []), expiry: expiry)
+    }
+}
+
+extension EntryChange {
+    /// Whether the bytes of a string that it does not write stay.
+    fileprivate var keepsBytes: Bool {
+        switch self {
+        case .none, .splice, .changeExpiry: true
+        case .store, .claim, .swap, .rewrite, .number, .delete, .operate: false
+        }
     }
 }

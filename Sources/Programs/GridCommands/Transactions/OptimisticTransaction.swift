@@ -6,8 +6,8 @@ import GridStore
 /// Commands that take effect atomically, although what they do depends on what they read.
 ///
 /// The commands run on copies of the entries. The primaries then commit the changes together, if the entries that were read are
-/// unchanged. Otherwise the transaction restarts, and after a few such conflicts it locks the keys before it reads them. An undeclared
-/// key is discovered when a command uses it; the key is then fetched, and the commands run again.
+/// unchanged. Otherwise the transaction restarts, and locks the keys before it reads them. An undeclared
+/// key is discovered when a command uses it, and taken to be absent; all such keys are then fetched, and the commands run again.
 ///
 /// A script whose keys are in one slot is sent to their primary instead, and runs there once.
 ///
@@ -28,14 +28,17 @@ struct OptimisticTransaction: Sendable {
 
     /// The number of conflicts with other writers after which the client gets `BUSY`.
     private static let maximumConflictCount = 100
-    /// After so many conflicts the keys are locked before they are read.
-    private static let optimisticConflictCount = 2
     private static let maximumKeyCount = CrossSlotTransaction.maximumKeyCount
     /// Each conflict counts one extra time for every this many keys, so that large transactions fail sooner.
     private static let keyCountPerConflict = 4_096
 
     /// The keys of which copies are needed, as far as they are known.
     private(set) var keys: [[UInt8]]
+    /// The declared keys of a script that were left out of ``keys``, because its first run finds out which keys it uses.
+    private var unusedKeys: [[UInt8]]?
+    /// Whether a long string is read as an outline at first.
+    private var readsBriefly: Bool
+    private var guesses = true
     /// Runs the commands and writes their replies; it must change no other client state, because each retry calls it again.
     let perform: Performance
     /// What the command waits for if it writes no reply.
@@ -55,10 +58,12 @@ struct OptimisticTransaction: Sendable {
     private var conflictCount = 0
     /// The ID under which the keys are locked; `nil` if the transaction takes no locks before it reads.
     private var holder: UInt64?
+    /// When the round began that has both locked and read the keys; `nil` if they were read in another way.
+    private var lockedAt: Instant?
 
     init(
         of keys: [[UInt8]], watching watched: [SlotTransaction.Requirement] = [],
-        script: ScriptRequest? = nil,
+        script: ScriptRequest? = nil, readsBriefly: Bool = false,
         _ perform: @escaping Performance
     ) {
         var named = Set<[UInt8]>()
@@ -69,6 +74,8 @@ struct OptimisticTransaction: Sendable {
             ? keys : keys.filter { Replica.isValid(keyByteCount: $0.count) && named.insert($0).inserted }
         self.watched = watched
         self.script = script
+        self.readsBriefly = readsBriefly
+        guesses = script?.script.habits.toleratesGuesses ?? true
         self.perform = perform
     }
 
@@ -122,43 +129,65 @@ struct OptimisticTransaction: Sendable {
         return next
     }
 
-    /// Gets the copies that are missing and carries out the commands.
+    /// Gets the copies that are missing in the way that suits the script, and carries out the commands.
     private func readCopies(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+        guard let habits = script?.script.habits, holder == nil, entries.isEmpty else {
+            return try read(&client)
+        }
+        var next = self
+        if unusedKeys == nil, guesses, habits.usesUndeclaredKeys(at: client.now) {
+            (next.unusedKeys, next.keys) = (keys, [])
+        } else if !keys.isEmpty, habits.needsLocks(at: client.now) {
+            next.holder = Self.makeHolder(for: client)
+        }
+        return try next.read(&client)
+    }
+
+    private func read(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         guard !keys.isEmpty else { return try carryOut(&client) }
         guard keys.count <= Self.maximumKeyCount else {
-            throw CommandError("ERR at most \(Self.maximumKeyCount) keys are changed together")
+            return try unlock(&client) { _ throws(CommandError) in
+                throw CommandError("ERR at most \(Self.maximumKeyCount) keys are changed together")
+            }
         }
-        if isOfOneKey {
+        let joining = client.facilities.slotJoining
+        let extent: SlotTransaction.Extent = readsBriefly && joining != nil ? .brief : .whole
+        if isOfOneKey, extent == .whole {
             return .proceed([.orderedRead(key: keys[0])]) { answers, client throws(CommandError) in
                 try carryOut(on: answers, &client)
             }
         }
-        let steps = keys.map { SlotTransaction.Step.read(key: $0) }
+        let steps = keys.map { SlotTransaction.Step.read(key: $0, extent: extent) }
         if let holder {
+            // After a conflict under locks, a round may be too slow to be trusted; reading in a second one needs no clock.
             let reading = CrossSlotTransaction(
-                requiring: watched, steps: steps, holder: holder, concern: .one, aim: .read)
-            return Coordination.carryOut(reading) { entries, client throws(CommandError) in
-                try carryOut(on: entries, &client)
+                requiring: watched, steps: steps, holder: holder, concern: .one,
+                aim: conflictCount > 1 ? .read : .readOnLocking, joining: joining)
+            return Coordination.timed(reading, for: client) {
+                entries, lockedAt, client throws(CommandError) in
+                var next = self
+                next.lockedAt = lockedAt
+                next.isSnapshot =
+                    lockedAt == nil || client.facilities.lockTimer.trustsLocks(askedForAt: lockedAt)
+                return try next.carryOut(on: entries, &client)
             }
         }
-        guard client.canDecideTogether(keys) else { return try readSlotBySlot(&client) }
-        return .proceed([client.decide(SlotTransaction(requiring: watched, steps: steps))]) {
-            answers, client throws(CommandError) in
-            try carryOut(on: answers[0].steps, &client)
+        guard !client.canDecideTogether(keys) else {
+            return .proceed([client.decide(SlotTransaction(requiring: watched, steps: steps))]) {
+                answers, client throws(CommandError) in
+                try carryOut(on: answers[0].steps, &client)
+            }
         }
-    }
-
-    private func readSlotBySlot(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         guard client.canLockKeys else { throw .severalSlots }
-        let reads = SlotTransaction.reads(
-            of: Array(keys[entries.count...]), requiring: entries.isEmpty ? watched : [])
-        return .proceed(reads.map(client.decide)) { answers, client throws(CommandError) in
+        guard entries.count < keys.count else { return try carryOut(&client) }
+        let reading = CrossSlotTransaction(
+            requiring: entries.isEmpty ? watched : [], steps: Array(steps[entries.count...]), holder: 0,
+            concern: .one,
+            aim: .peek, joining: joining)
+        return Coordination.carryOut(reading, for: client) { answers, client throws(CommandError) in
             var next = self
-            next.keys = keys[..<entries.count] + reads.flatMap { $0.steps.map(\.key) }
             next.isSnapshot = false
-            let isUnchanged = answers.allSatisfy { $0.steps != nil }
-            return try next.carryOut(
-                on: isUnchanged ? entries + answers.flatMap { $0.steps ?? [] } : nil, &client)
+            return try next.carryOut(on: answers.map { entries + $0 }, &client)
         }
     }
 
@@ -186,6 +215,9 @@ struct OptimisticTransaction: Sendable {
         -> CommandOutcome
     {
         let mayDiverge = client.facilities.replica.map { CollectionEntries(of: $0.store).mayDiverge } ?? false
+        var findings = findings
+        (findings.arePrimariesCurrent, findings.guesses) = (client.facilities.slotJoining != nil, guesses)
+        let scriptNanoseconds = client.scriptNanoseconds
         var workspace = Workspace(
             keys, entries, knowing: findings, mayDiverge: mayDiverge, at: client.now,
             limitedBy: client.configuration)
@@ -214,17 +246,24 @@ struct OptimisticTransaction: Sendable {
             swap(&client.random, &random)
             var next = self
             (next.entries, next.microseconds) = (entries, time)
-            return try next.learn(workspace.missingKeys, workspace.findings.question, &client)
+            // A guess may have led a script into an endless loop, which the true answer would not.
+            if failure != nil, guesses, script != nil || client.scriptNanoseconds > scriptNanoseconds {
+                (next.guesses, client.scriptNanoseconds) = (false, scriptNanoseconds)
+                script?.script.habits.noteFailureOnGuesses()
+            }
+            return try next.learn(workspace.missingKeys, workspace.findings, &client)
         }
         let result = Result(
             replies: replies, messages: workspace.messages, tracking: ReadTracking(after: workspace))
         if isOfOneKey, failure == nil, let update = workspace.singleChange {
             return try commit(update, with: result, &client)
         }
-        if keys.count > 1, !client.canDecideTogether(keys) { workspace.prepareForSeveralPrimaries() }
+        let isDistributed = keys.count > 1 && !client.canDecideTogether(keys)
+        if isDistributed { workspace.prepareForSeveralPrimaries() }
         let steps =
             failure == nil && !isOfOneKey
             ? workspace.changes.map { SlotTransaction.Step.update($0.update) } : []
+        if isDistributed, !steps.isEmpty { script?.script.habits.noteLocks(at: client.now) }
         let ending: Conclusion = { [failure, withoutReply] results, client throws(CommandError) in
             if let failure { throw failure }
             return Self.end(with: result, after: steps, results, or: withoutReply, &client)
@@ -235,32 +274,48 @@ struct OptimisticTransaction: Sendable {
         return try commit(steps, requiring: workspace.requirements(watching: watched), &client, then: ending)
     }
 
-    /// Fetches the keys or the answer that interrupted a run, and runs the commands again.
+    /// Fetches the keys or the answers that a run has lacked, and runs the commands again; `raised` has its questions.
     private func learn(
-        _ missingKeys: [[UInt8]], _ question: OptimisticTransactionResults.Question?,
-        _ client: inout ClientState
+        _ missingKeys: [[UInt8]], _ raised: OptimisticTransactionResults, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        let listsKeys = if case .clusterQuery = question { true } else { false }
-        if listsKeys || !missingKeys.isEmpty { script?.script.avoidPrimary(from: client.now) }
-        switch question {
-        case .clusterQuery(let clusterQuery):
-            return list(clusterQuery, readingAhead: 7 * findings.clusterQueryCount)
-        case .operation(let operation) where missingKeys.isEmpty:
-            if let outcome = forward(&client) { return outcome }
-            return .proceed([.update(operation, concern: .one)]) { answers, client throws(CommandError) in
-                guard let result = answers[0].update.collection else { return try beginAgain(&client) }
-                var next = self
-                next.findings.learn(result, of: operation)
-                return try next.carryOut(&client)
-            }
-        case .operation, nil:
-            // Release the locks before adding keys: transactions that took locks piecemeal could deadlock.
-            return try unlock(&client) { client throws(CommandError) in
-                var next = self
-                next.keys += missingKeys
-                return try next.begin(&client)
-            }
+        if let script,
+            raised.wantedQuery != nil || missingKeys.count > script.keys.count
+                || !Set(missingKeys).isSubset(of: script.keys)
+        {
+            script.script.habits.noteUndeclaredKeys(at: client.now)
         }
+        if let clusterQuery = raised.wantedQuery {
+            return list(clusterQuery, readingAhead: 7 * findings.clusterQueryCount)
+        }
+        var next = self
+        if !missingKeys.isEmpty {
+            next.keys += missingKeys
+            // The first run has missed keys, so fetch all that the script may need.
+            if !keys.isEmpty, let unused = unusedKeys, !unused.isEmpty {
+                let known = Set(next.keys)
+                (next.keys, next.unusedKeys) = (next.keys + unused.filter { !known.contains($0) }, [])
+            }
+        } else if readsBriefly, raised.keepsWantingValues {
+            // Otherwise each long string would take another run.
+            (next.readsBriefly, next.entries) = (false, [])
+        } else {
+            let learning: CommandContinuation = { answers, client throws(CommandError) in
+                if let error = CommandError(
+                    failuresOf: answers.filter { $0 != SlotTransaction.busyAnswer }, isUpdate: false)
+                {
+                    return try unlock(&client) { _ throws(CommandError) in throw error }
+                }
+                var next = self
+                next.findings = raised
+                return try next.findings.learn(answers) ? next.carryOut(&client) : beginAgain(&client)
+            }
+            // A holder has to release its locks after a failure.
+            let requests = raised.requests(for: holder)
+            return holder == nil ? .proceed(requests, then: learning) : .attempt(requests, then: learning)
+        }
+        // An older primary keeps a holder's locks while that waits for further ones, so two holders could wait for each other.
+        guard client.facilities.slotJoining == nil else { return try next.begin(&client) }
+        return try unlock(&client) { [next] client throws(CommandError) in try next.begin(&client) }
     }
 
     /// Fetches a page of keys and up to `pageCount` more, because a script that pages through keys would otherwise rerun for each page.
@@ -322,11 +377,13 @@ struct OptimisticTransaction: Sendable {
             return try ending(results, &client)
         }
         if let holder {
+            let isHeld = !steps.isEmpty && client.facilities.lockTimer.trustsLocks(askedForAt: lockedAt)
             return Coordination.carryOut(
                 CrossSlotTransaction(
                     requiring: requirements, steps: steps, heldKeys: keys, holder: holder,
-                    concern: client.writeConcern),
-                then: continuation)
+                    concern: client.writeConcern, aim: isHeld ? .commitHeld : .commit,
+                    joining: client.facilities.slotJoining),
+                for: client, then: continuation)
         }
         guard steps.isEmpty else {
             return Coordination.carryOut(
@@ -334,11 +391,10 @@ struct OptimisticTransaction: Sendable {
         }
         // Nothing to write: if all versions are unchanged and no key is locked, the reads were all current at the time of the last one.
         guard !requirements.isEmpty else { return try ending([], &client) }
-        let checks = SlotTransaction.reads(
-            of: requirements.map(\.key), requiring: requirements, only: .init(.check, holder: 0))
-        return .proceed(checks.map(client.decide)) { answers, client throws(CommandError) in
-            try continuation(answers.allSatisfy { $0.steps != nil } ? [] : nil, &client)
-        }
+        let check = CrossSlotTransaction(
+            requiring: requirements, steps: [], holder: 0, concern: .one, aim: .check,
+            joining: client.facilities.slotJoining)
+        return Coordination.carryOut(check, for: client, then: continuation)
     }
 
     /// Throws the error of a failed change, if there is one.
@@ -368,8 +424,10 @@ struct OptimisticTransaction: Sendable {
     {
         guard let holder else { return try ending(&client) }
         let locks = CrossSlotTransaction(
-            requiring: [], steps: [], heldKeys: keys, holder: holder, concern: .one)
-        return Coordination.carryOut(locks, isAbandoned: true) { _, client throws(CommandError) in
+            requiring: [], steps: [], heldKeys: keys, holder: holder, concern: .one,
+            joining: client.facilities.slotJoining)
+        return Coordination.timed(locks, isAbandoned: true, for: client) {
+            _, _, client throws(CommandError) in
             try ending(&client)
         }
     }
@@ -383,6 +441,15 @@ struct OptimisticTransaction: Sendable {
         return next
     }
 
+    /// The ID under which a transaction locks its keys before it reads them; `nil` if it cannot.
+    private static func makeHolder(for client: borrowing ClientState) -> UInt64? {
+        // Writes of concern `local` bypass locks, so on a single node only the version check keeps a script atomic against them.
+        guard let replica = client.facilities.replica, replica.collections.isOpen,
+            !replica.slots.isAlone || client.writeConcern != .local
+        else { return nil }
+        return replica.locks.makeHolder()
+    }
+
     private func beginAgain(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         var next = restarted
         next.conflictCount += 1
@@ -392,13 +459,8 @@ struct OptimisticTransaction: Sendable {
                 "BUSY others changed the keys \(next.conflictCount) times meanwhile; nothing was done, try again later"
             )
         }
-        // Writes of concern `local` bypass locks, so on a single node only the version check keeps a script atomic against them.
-        if holder == nil, next.conflictCount >= Self.optimisticConflictCount,
-            let replica = client.facilities.replica, replica.collections.isOpen,
-            !replica.slots.isAlone || client.writeConcern != .local
-        {
-            next.holder = replica.locks.makeHolder()
-        }
+        script?.script.habits.noteLocks(at: client.now)
+        next.holder = holder ?? Self.makeHolder(for: client)
         return try next.begin(&client)
     }
 }

@@ -1,5 +1,6 @@
 import GridIdentity
 import GridReplication
+import GridStore
 
 /// In which way a transaction can be carried out.
 enum TransactionForm: Sendable {
@@ -27,9 +28,9 @@ enum TransactionForm: Sendable {
             self = .separate
             return
         }
-        var (plan, isSimple) = (TransactionPlan(), fitsSteps)
+        var (plan, isSimple) = (TransactionPlan(readsParts: client.facilities.slotJoining != nil), fitsSteps)
+        var trial = client
         for request in transaction.queue {
-            var trial = client
             trial.reply = RESPWriter(version: client.reply.version)
             switch plan.add(request, &trial) {
             case .added: break
@@ -64,8 +65,12 @@ struct TransactionPlan: Sendable {
         case isAboutMore
     }
 
+    private let readsParts: Bool
     private var parts: [Part] = []
     private var steps: [SlotTransaction.Step] = []
+
+    /// Unless it `readsParts`, its steps read whole values also for commands such as `STRLEN`.
+    init(readsParts: Bool) { self.readsParts = readsParts }
 
     var hasSteps: Bool { !steps.isEmpty }
 
@@ -90,9 +95,9 @@ struct TransactionPlan: Sendable {
             case .replied:
                 parts.append(.written(client.reply.take()))
             case .perform(let request, let reply):
-                return add([request], .one(reply), &client)
+                return add([request], .one(reply), reading: reply.part, &client)
             case .performAll(let requests, let reply):
-                return add(requests, .several(reply, count: requests.count), &client)
+                return add(requests, .several(reply, count: requests.count), reading: reply.part, &client)
             case .proceed, .attempt, .runOptimistically, .block:
                 return .dependsOnEntries
             case .clusterQuery, .track, .invalidate, .administer, .resubscribe, .monitor, .close:
@@ -106,7 +111,7 @@ struct TransactionPlan: Sendable {
     }
 
     private mutating func add(
-        _ requests: [CacheRequest], _ part: Part, _ client: inout ClientState
+        _ requests: [CacheRequest], _ part: Part, reading valuePart: ValuePart, _ client: inout ClientState
     ) -> Addition {
         if let refusal = requests.firstInvalidKey {
             client.reply.writeError(CommandError(refusal, isUpdate: true).message)
@@ -116,7 +121,8 @@ struct TransactionPlan: Sendable {
         for request in requests {
             switch request {
             case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key, _):
-                steps.append(.read(key: key))
+                steps.append(
+                    .read(key: key, extent: readsParts && valuePart != .whole ? .parts([valuePart]) : .whole))
             case .update(let update, _):
                 steps.append(.update(update))
             case .transaction: return .dependsOnEntries
@@ -176,7 +182,7 @@ extension Transaction {
 
     /// Returns a transaction that runs the queued commands on copies of `keys`, unless a watched key has changed.
     func optimisticTransaction(of keys: [[UInt8]]) -> OptimisticTransaction {
-        OptimisticTransaction(of: keys + watchedKeys.map(\.key), watching: watchedKeys) {
+        OptimisticTransaction(of: keys + watchedKeys.map(\.key), watching: watchedKeys, readsBriefly: true) {
             (workspace, original) throws(CommandError) in
             var client = original
             defer { (original.reply, original.scriptNanoseconds) = (client.reply, client.scriptNanoseconds) }

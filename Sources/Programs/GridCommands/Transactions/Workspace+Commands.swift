@@ -51,11 +51,11 @@ extension Workspace {
                 client.reply.writeError(CommandError(refusal, isUpdate: true).message)
                 return .replied
             }
-            guard let answer = answer(request) else { return .interrupted }
+            guard let answer = answer(request, part: reply.part) else { return .interrupted }
             client.write(reply, answer)
             return .replied
         case .performAll(let requests, let reply):
-            guard let answers = answers(to: requests, &client) else { return .interrupted }
+            guard let answers = answers(to: requests, part: reply.part, &client) else { return .interrupted }
             if !answers.isEmpty { client.write(reply, answers) }
             return .replied
         case .proceed(let requests, let continuation):
@@ -84,7 +84,6 @@ extension Workspace {
     private mutating func perform(_ optimisticTransaction: OptimisticTransaction, _ client: inout ClientState)
         -> Course
     {
-        let before = self
         // Set the earlier replies aside, because a script would mistake them for the reply to its first call.
         var earlier = RESPWriter(version: client.reply.version)
         swap(&client.reply, &earlier)
@@ -93,15 +92,16 @@ extension Workspace {
             swap(&client.reply, &earlier)
         }
         do throws(CommandError) {
-            try optimisticTransaction.perform(&self, &client)
+            try atomically { workspace throws(CommandError) in
+                try optimisticTransaction.perform(&workspace, &client)
+            }
             if client.reply.byteCount == 0 {
                 optimisticTransaction.withoutReply?.writeNothing(to: &client.reply)
             }
         } catch {
-            revert(to: before)
             client.reply.writeError(error.message)
         }
-        return findings.question == nil ? .replied : .interrupted
+        return findings.isStuck ? .interrupted : .replied
     }
 
     /// Answers a request for a command that is written without continuations; throws if the key is invalid or the run has to stop.
@@ -127,13 +127,13 @@ extension Workspace {
 
     /// Returns the answers; an empty array after writing the error for an invalid key, or `nil` if the primary has to be asked first.
     private mutating func answers(
-        to requests: [CacheRequest], _ client: inout ClientState
+        to requests: [CacheRequest], part: ValuePart = .whole, _ client: inout ClientState
     ) -> [CacheAnswer]? {
         if let refusal = requests.firstInvalidKey {
             client.reply.writeError(CommandError(refusal, isUpdate: true).message)
             return []
         }
-        let answers = requests.compactMap { answer($0) }
+        let answers = requests.compactMap { answer($0, part: part) }
         return answers.count == requests.count ? answers : nil
     }
 }

@@ -22,11 +22,15 @@ struct Workspace: Sendable {
     /// In the order of the keys.
     private var copies: [EntryCopy]
     /// The index of each key; empty while there are so few keys that a linear search is cheaper.
-    private var indices: [[UInt8]: Int] = [:]
+    private var indices = OrderedKeyMap<Int>()
+    /// The number of the innermost open checkpoint, or 0, and the copies as they were before their first use in each open one.
+    private var checkpoint = 0
+    private var checkpointCount = 0
+    private var saved: [(index: Int, copy: EntryCopy)] = []
     private var changeCount: UInt64 = 0
     /// Keys that commands asked for without a copy being there; they are taken to be absent, so that one run finds many.
     private(set) var missingKeys: [[UInt8]] = []
-    /// How many more commands may run while keys are missing; the budget grows with the keys and elements that the run has seen.
+    /// How many more commands may run on guesses; the budget grows with the arguments, keys and elements that the run has seen.
     private var guessCount: Int
     private var usedKeyCount = 0
     /// The most elements that one command has returned.
@@ -46,7 +50,7 @@ struct Workspace: Sendable {
     /// Whether the commands have written too much, and would do so again in another run.
     var isOverfull: Bool { room < 0 && !lacksAnswers }
 
-    private var lacksAnswers: Bool { !missingKeys.isEmpty || findings.question != nil }
+    private var lacksAnswers: Bool { !missingKeys.isEmpty || findings.lacksAnswers }
 
     /// How many different keys the commands have used; four elements of their longest reply count as one more.
     var weight: Int {
@@ -71,9 +75,13 @@ struct Workspace: Sendable {
         self.mayDiverge = mayDiverge
         self.keys = keys
         self.findings = findings
-        copies = answers.count == 1 ? [EntryCopy(answers[0].entry)] : answers.map { EntryCopy($0.entry) }
-        guessCount = 64 + 8 * (keys.count + findings.listedKeyCount)
-        if keys.count > 8 { for index in keys.indices { indices[keys[index]] = index } }
+        let keepsEdits = findings.arePrimariesCurrent
+        copies =
+            answers.count == 1
+            ? [EntryCopy(answers[0].entry, ofKey: keys[0], keepsEdits: keepsEdits)]
+            : zip(keys, answers).map { EntryCopy($1.entry, ofKey: $0, keepsEdits: keepsEdits) }
+        guessCount = 64 + 8 * (keys.count + findings.count)
+        if keys.count > 8 { for index in keys.indices { indices.updateValue(index, forKey: keys[index]) } }
     }
 
     private func knownIndex(of key: [UInt8]) -> Int? {
@@ -83,25 +91,42 @@ struct Workspace: Sendable {
     private mutating func index(of key: [UInt8]) -> Int {
         let index = knownIndex(of: key) ?? addMissing(key)
         if !exchange(&copies[index].isUsed, with: true) { usedKeyCount += 1 }
+        if copies[index].checkpoint != checkpoint {
+            if checkpoint != 0 { saved.append((index, copies[index])) }
+            copies[index].checkpoint = checkpoint
+        }
         return index
     }
 
     private mutating func addMissing(_ key: [UInt8]) -> Int {
         missingKeys.append(key)
         keys.append(key)
-        copies.append(EntryCopy(nil))
-        if keys.count > 8 { for index in indices.count..<keys.count { indices[keys[index]] = index } }
+        copies.append(EntryCopy(nil, ofKey: key, keepsEdits: false))
+        if keys.count > 8 {
+            for index in indices.count..<keys.count { indices.updateValue(index, forKey: keys[index]) }
+        }
         return keys.count - 1
     }
 
-    /// Rolls the copies back to `earlier`, a former state of this workspace; keys that were read since stay marked as read.
-    mutating func revert(to earlier: Workspace) {
-        (messages, messageByteCount) = (earlier.messages, earlier.messageByteCount)
-        (events, reads) = (earlier.events, earlier.reads)
-        for index in earlier.copies.indices {
-            let (isUsed, isRead) = (copies[index].isUsed, copies[index].isRead)
-            copies[index] = earlier.copies[index]
-            (copies[index].isUsed, copies[index].isRead) = (isUsed, isRead)
+    /// Calls `body`, and undoes its changes if it throws; keys that it has read stay marked as read.
+    mutating func atomically(_ body: (inout Workspace) throws(CommandError) -> Void) throws(CommandError) {
+        let (savedCount, messageCount, byteCount, journals) = (
+            saved.count, messages.count, messageByteCount, (events, reads)
+        )
+        checkpointCount += 1
+        let outer = exchange(&checkpoint, with: checkpointCount)
+        defer {
+            checkpoint = outer
+            if outer == 0 { saved.removeAll() }
+        }
+        do { try body(&self) } catch {
+            messages.removeSubrange(messageCount...)
+            (messageByteCount, (events, reads)) = (byteCount, journals)
+            for case (let index, var copy) in saved[savedCount...].reversed() {
+                (copy.isUsed, copy.isRead) = (copies[index].isUsed, copies[index].isRead)
+                copies[index] = copy
+            }
+            throw error
         }
     }
 
@@ -115,28 +140,33 @@ struct Workspace: Sendable {
         messages.append(message)
     }
 
+    /// Allows for a command for every byte of a script's arguments, which may name keys and members.
+    mutating func expectCommands(forByteCount byteCount: Int) { guessCount += byteCount }
+
     /// Counts a command; returns `false` if the run must stop to fetch what is missing.
     mutating func admitsCommand() -> Bool {
         guard isInterrupted else { return true }
         guessCount -= 1
         // A run at the primary stops at once, because the primary declines the script and need not discover further keys.
-        return guessCount >= 0 && room >= 0 && findings.question == nil && !findings.answersAtOnce
+        return guessCount >= 0 && room >= 0 && !findings.isStuck && !findings.answersAtOnce
             && keys.count <= CrossSlotTransaction.maximumKeyCount
     }
 
-    /// Answers as the cache would; `nil` when its primary has to be asked about a collection.
-    mutating func answer(_ request: CacheRequest) -> CacheAnswer? {
+    /// Answers as the cache would; `nil` when a primary has to be asked first. Of a read the command needs only `part`.
+    mutating func answer(_ request: CacheRequest, part: ValuePart = .whole) -> CacheAnswer? {
         switch request {
-        case .read(let key, _, _), .boundedRead(let key, _): return read(key)
+        case .read(let key, _, _), .boundedRead(let key, _): return read(key, part: part)
         case .orderedRead(let key, _): return readWhole(key)
         case .update(let update, _): return apply(update)
         case .transaction(let transaction, _):
-            let isPermitted = transaction.requirements.map { read($0.key).entry?.version == $0.version }
-                .allSatisfy { $0 }
+            let isPermitted = transaction.requirements.map {
+                read($0.key, part: .nothing)?.entry?.version == $0.version
+            }
+            .allSatisfy { $0 }
             guard isPermitted else { return .decided(nil) }
             let answers = transaction.steps.compactMap { step in
                 switch step {
-                case .read(let key): read(key)
+                case .read(let key, _): read(key)
                 case .update(let update): apply(update)
                 }
             }
@@ -144,16 +174,22 @@ struct Workspace: Sendable {
         }
     }
 
-    private mutating func read(_ key: [UInt8]) -> CacheAnswer {
+    private mutating func read(_ key: [UInt8], part: ValuePart = .whole) -> CacheAnswer? {
         let index = index(of: key)
         if !copies[index].isChanged { copies[index].isRead = true }
-        return copies[index].current.map { .found($0) } ?? .missing
+        if part == .whole, !copies[index].load(knowing: &findings) { return nil }
+        guard var entry = copies[index].current else { return .missing }
+        if let byteCount = entry.wholeByteCount {
+            entry.value =
+                copies[index].pieces(in: [part.range(inByteCount: byteCount)], knowing: &findings)[0].bytes
+        }
+        return .found(entry)
     }
 
     /// Reads an entry including the elements of a collection; returns `nil` if they have to be fetched first.
     private mutating func readWhole(_ key: [UInt8]) -> CacheAnswer? {
         let (answer, index) = (read(key), index(of: key))
-        guard var entry = answer.entry, let kind = entry.kind else { return answer }
+        guard var entry = answer?.entry, let kind = entry.kind else { return answer }
         copies[index].prepareDraft(of: kind, key: key, at: now)
         guard let flat = copies[index].draft?.flatForm(knowing: &findings) else { return nil }
         entry.value = flat
@@ -182,23 +218,21 @@ struct Workspace: Sendable {
     private mutating func decide(_ update: EntryUpdate) -> CacheAnswer? {
         guard room >= 0 else { return nil }
         let index = index(of: update.key)
-        let (rule, current) = (update.rule, copies[index].current)
+        let rule = update.rule
+        if !copies[index].isChanged, !rule.isBlind { copies[index].isRead = true }
+        if rule.readsValue, !rule.editsBits, !copies[index].load(knowing: &findings) { return nil }
         var (operand, label) = (update.operand, [UInt8]?.none)
         if rule.labelling != .none, let byteCount = EntryLabel.byteCount(beginning: operand.span) {
             label = Array(operand[..<byteCount])
             operand.removeFirst(byteCount)
         }
-        if !copies[index].isChanged, !rule.isBlind { copies[index].isRead = true }
         changeCount += 1
         // This placeholder version only has to differ from every other version in the workspace.
         let version = Version(timestamp: HybridTimestamp(packed: changeCount), origin: OriginTag(rawValue: 0))
         var decision = UpdateDecision(
             rule, at: now,
             maximumValueByteCount: maximumValueByteCount)
-        let held = current.map {
-            EntryMetadata(
-                version: $0.version, expiry: $0.expiry, encoding: $0.kind.map { .collection($0) } ?? .raw)
-        }
+        let held = copies[index].metadata
         guard !rule.operates else {
             let head = OperationHead(operand.span)
             if let change = decision.decide(
@@ -209,9 +243,8 @@ struct Workspace: Sendable {
             }
             return .updated(decision.result)
         }
-        let change = decision.decide(held: held, value: current?.value.span, operand: operand.span) {
-            version
-        }
+        let change = copies[index].decide(
+            &decision, operand: operand, editsBits: rule.editsBits, as: version, knowing: &findings)
         room += copies[index].writtenByteCount
         copies[index].apply(change, newValue: operand)
         room -= copies[index].writtenByteCount
@@ -219,6 +252,14 @@ struct Workspace: Sendable {
             // Only an entry with a label is stored although it has expired.
             let isPast = copies[index].current?.expiry.map { $0 <= now } ?? false
             if isPast { copies[index].current = nil } else { copies[index].current?.label = label }
+        }
+        // Such a string is committed whole.
+        if copies[index].isOutline,
+            copies[index].isScattered
+                || !findings.answersAtOnce && copies[index].outlivesOriginal(expiringBy: lockEnd),
+            !copies[index].load(knowing: &findings)
+        {
+            return nil
         }
         return .updated(decision.result)
     }
@@ -270,12 +311,13 @@ struct Workspace: Sendable {
         return update
     }
 
+    /// When the locks of the commit will have ended: they last less than 2 s with the default write timeout of any profile.
+    private var lockEnd: WallTime { now + .seconds(2) }
+
     /// Prepares for a commit at several primaries, none of which can decline when a key expires while it is locked.
     mutating func prepareForSeveralPrimaries() {
-        // Key locks expire in less than 2 s with the default write timeout of any profile.
-        let end = now + .seconds(2)
         for index in copies.indices {
-            copies[index].detach(ofKey: keys[index], ifOriginalExpiresBy: end, at: now)
+            copies[index].detach(ofKey: keys[index], ifOriginalExpiresBy: lockEnd, at: now)
         }
     }
 

@@ -112,7 +112,7 @@ final class RequestGroup: @unchecked Sendable {
         if answeredCount == requests.count { completion(answers) }
     }
 
-    /// A transaction may read more than a reply holds, because its steps read whole values also for commands such as `STRLEN`.
+    /// A transaction may read more than a reply holds, because a script need not return what it reads.
     private var maximumLockedByteCount: Int { min(reading.maximumByteCount, .max / 2) * 2 }
 
     private func refusal(_ byteCount: Int) -> CacheAnswer {
@@ -176,7 +176,7 @@ extension CacheRequest {
 
     fileprivate var attemptsLocks: Bool {
         if case .transaction(let transaction, _) = self {
-            transaction.locking?.act == .attempt
+            transaction.locking?.act == .attempt || transaction.locking?.act == .take
         } else {
             false
         }

@@ -59,7 +59,7 @@ struct KeyspaceModel {
             return .decided(
                 transaction.steps.map { step in
                     switch step {
-                    case .read(let key): entry(of: key, at: now).map { .found($0) } ?? .missing
+                    case .read(let key, _): entry(of: key, at: now).map { .found($0) } ?? .missing
                     case .update(let update): .updated(apply(update, at: now))
                     }
                 })

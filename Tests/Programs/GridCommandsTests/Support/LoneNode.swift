@@ -16,8 +16,8 @@ final class LoneNode {
     let facilities: ClientFacilities
     private var plane: DataPlane
 
-    init() throws {
-        replica = try makeLoneReplica(maximumValueByteCount: 65_536)
+    init(maximumValueByteCount: Int = 65_536) throws {
+        replica = try makeLoneReplica(maximumValueByteCount: maximumValueByteCount)
         facilities = ClientFacilities(replica: replica)
         let identity = LinkIdentity(
             cluster: try #require(ClusterName("grid")), node: NodeID(name: "solo", epoch: 1),
@@ -37,13 +37,23 @@ final class LoneNode {
         return harness
     }
 
-    /// A new client of another node, which owns nothing and so locks the keys of a transaction slot by slot.
-    func connectElsewhere() throws -> SessionHarness {
-        let (other, ownership) = (try makeLoneReplica(maximumValueByteCount: 65_536), replica.ownership)
+    /// A new client of another node, which owns nothing and so locks the keys of a transaction.
+    func connectElsewhere(
+        primaryCount: Int = 1, capabilities: Capabilities = .current, lockTimer: LockTimer = LockTimer()
+    ) throws
+        -> SessionHarness
+    {
+        let other = try makeLoneReplica(
+            maximumValueByteCount: replica.store.configuration.maximumValueByteCount)
+        // This node answers for all the primaries.
+        let members = (0..<primaryCount).map { RingMember(id: NodeID(name: "primary-\($0)", epoch: 1)) }
         other.publish(
             Ownership(
-                table: ownership.table, localIndex: nil, addresses: ownership.addresses, outboxes: [nil]))
-        let harness = SessionHarness(facilities: ClientFacilities(replica: other))
+                table: PlacementTable(
+                    members: members, configuration: PlacementConfiguration(replicaCount: 1)),
+                localIndex: nil, addresses: members.map { _ in replica.ownership.addresses[0] },
+                outboxes: members.map { _ in nil }, capabilities: members.map { _ in capabilities }))
+        let harness = SessionHarness(facilities: ClientFacilities(replica: other, lockTimer: lockTimer))
         harness.node = self
         return harness
     }

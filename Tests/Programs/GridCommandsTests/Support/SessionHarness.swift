@@ -20,6 +20,8 @@ final class SessionHarness {
     var now = SessionHarness.start
     /// Every request to the cache, in order.
     private(set) var requests: [CacheRequest] = []
+    /// How often the session has waited for a group of requests, and how many bytes of keys and values went back and forth.
+    var (roundCount, movedByteCount) = (0, 0)
     private(set) var clusterQueries: [ClusterQuery] = []
     private(set) var subscriptionChanges: [SubscriptionChange] = []
     private(set) var trackedKeys: [TrackedKey] = []
@@ -112,6 +114,8 @@ final class SessionHarness {
             case .performAll(let batch):
                 requests += batch
                 let answers: [CacheAnswer] = batch.map { answer($0) }
+                roundCount += 1
+                movedByteCount += zip(batch, answers).reduce(0) { $0 + $1.0.byteCount + $1.1.valueByteCount }
                 session.client.facilities.keyEvents.note(batch, answers, as: session.events)
                 session.resume(with: answers)
             case .dispatch:

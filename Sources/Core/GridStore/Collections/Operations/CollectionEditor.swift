@@ -144,6 +144,9 @@ struct CollectionEditor: ~Copyable {
 
     mutating func beginTrial() { inverses = [] }
 
+    /// Starts recording the effects of a trial's next operation.
+    mutating func beginNextOperation() { (effects, hasChanged) = ([], false) }
+
     /// Rolls back the changes since the trial began.
     mutating func endTrial() {
         for inverse in (inverses.take() ?? []).reversed() {

@@ -6,7 +6,8 @@ extension CollectionOperation {
             switch head.code {
             case .put, .add, .push, .assign, .insertBeside, .replace, .putExpiring:
                 return true
-            case .count, .get, .list, .draw, .scan, .rank, .range, .locate, .export, .trial, .remove, .trim,
+            case .count, .get, .list, .draw, .scan, .rank, .range, .locate, .export, .trial, .trials, .remove,
+                .trim,
                 .removeEqual, .expiries, .expire:
                 return false
             case .apply:

@@ -35,6 +35,9 @@ package struct CollectionOperation: Sendable {
         case trial = 9
         /// Returns when each hash field expires, in units of `first` milliseconds since `second`; −1 for never, −2 for a missing field.
         case expiries = 10
+        /// Like `trial`, with one operation in each further item; it returns three items for each, and stops early once they are long.
+        /// See ``CollectionResult/trials``.
+        case trials = 11
 
         /// Adds members, each followed by its value unless the collection is a set; returns how many are new.
         case put = 16
@@ -199,6 +202,8 @@ package struct OperationHead: Hashable, Sendable {
             return items
         }
     }
+
+    package var isTrial: Bool { code == .trial || code == .trials }
 
     /// Whether the operation leaves the collection as it is.
     package var isRead: Bool {

@@ -87,6 +87,33 @@ package struct CollectionResult: Hashable, Sendable {
         }
     }
 
+    /// The result and the effects of each operation that ``CollectionOperation/Code/trials`` has run.
+    ///
+    /// Each has three items: the status, the two flags and the number in 8, 8 and 64 bits; the effects; and the result's items.
+    package var trials: [(result: CollectionResult, effects: [UInt8])] {
+        let items = copiedItems
+        return stride(from: 0, through: items.count - 3, by: 3).prefix { items[$0].count == 10 }.map {
+            index in
+            let head = items[index]
+            var result = CollectionResult(
+                Status(rawValue: head[0]) ?? .unknownOperation,
+                number: head[2...].reduce(0) { $0 << 8 | Int64($1) })
+            (result.hadElements, result.hasElements) = (head[1] & 2 != 0, head[1] & 1 != 0)
+            result.items = items[index + 2]
+            return (result, items[index + 1])
+        }
+    }
+
+    mutating func append(trial result: CollectionResult, effects: [UInt8]) {
+        var head: [UInt8] = [
+            result.status.rawValue, (result.hadElements ? 2 : 0) | (result.hasElements ? 1 : 0),
+        ]
+        for shift in stride(from: 56, through: 0, by: -8) {
+            head.append(UInt8(truncatingIfNeeded: result.number >> shift))
+        }
+        for item in [head, effects, result.items] { append(item.span) }
+    }
+
     /// Removes and returns the first item.
     package mutating func takeFirstItem() -> [UInt8] {
         let (item, end): ([UInt8], Int) = ByteView.lend(items.span) { bytes in

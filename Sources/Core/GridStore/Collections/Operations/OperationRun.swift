@@ -12,6 +12,9 @@ struct OperationRun {
     let now: UInt64
     private let items: ByteView
 
+    /// The length of the results at which a trial of several operations stops.
+    private static var trialsByteCount: Int { 256 << 10 }
+
     /// What a record takes beside its member and value, at most.
     private static var recordOverhead: Int { 16 }
 
@@ -60,7 +63,7 @@ struct OperationRun {
         if result.items.count > limit + CollectionForm.flatHeaderByteCount, !editor.hasChanged {
             result = CollectionResult(.tooManyBytes, number: Int64(limit))
         }
-        if head.code != .trial {
+        if !head.isTrial {
             (result.hadElements, result.hasElements) = (hadElements, hasElements(&editor))
         }
         return result
@@ -100,7 +103,8 @@ struct OperationRun {
     private func refusal(by body: borrowing CollectionBody) -> CollectionResult.Status? {
         switch head.code {
         case .put, .add, .push, .assign, .insertBeside, .apply, .putExpiring: break
-        case .count, .get, .list, .draw, .scan, .rank, .range, .locate, .export, .trial, .remove, .trim,
+        case .count, .get, .list, .draw, .scan, .rank, .range, .locate, .export, .trial, .trials, .remove,
+            .trim,
             .removeEqual, .replace, .expiries, .expire:
             return nil
         }
@@ -157,28 +161,37 @@ struct OperationRun {
             let flat = editor.body.flatForm
             result.append(flat.span)
             return result
-        case .trial: return trial(&editor)
+        case .trial, .trials: return trial(&editor)
         case .replace: return replace(&editor)
         case .apply: return firstItems.0.flatMap { editor.apply($0) ? CollectionResult() : nil }
         }
     }
 
     private func trial(_ editor: inout CollectionEditor) -> CollectionResult? {
-        guard case (let effects?, let operand?) = firstItems,
-            let run = OperationRun(
-                operand, limit: limit, mayDiverge: mayDiverge,
-                at: head.first > 0 ? min(UInt64(head.first), WallTime.maximum.milliseconds) : now),
-            run.head.kind == head.kind, run.head.code != .trial, run.head.code != .replace
-        else { return nil }
+        var (cursor, results) = (cursor, CollectionResult())
+        guard let effects = cursor.readCounted() else { return nil }
         editor.beginTrial()
         defer { editor.endTrial() }
         guard editor.apply(effects) else { return nil }
-        editor.effects = []
-        var result = run.carryOut(with: &editor)
-        let (told, made) = (exchange(&result.items, with: []), editor.effects ?? [])
-        result.append(made.span)
-        result.items += told
-        return result
+        let time = head.first > 0 ? min(UInt64(head.first), WallTime.maximum.milliseconds) : now
+        while let operand = cursor.readCounted() {
+            guard let run = OperationRun(operand, limit: limit, mayDiverge: mayDiverge, at: time),
+                run.head.kind == head.kind, !run.head.isTrial, run.head.code != .replace
+            else { return nil }
+            editor.beginNextOperation()
+            var result = run.carryOut(with: &editor)
+            let made = editor.effects ?? []
+            guard head.code == .trials else {
+                let told = exchange(&result.items, with: [])
+                result.append(made.span)
+                result.items += told
+                return result
+            }
+            let byteCount = results.items.count + result.items.count + made.count
+            if !results.items.isEmpty, byteCount > min(limit, Self.trialsByteCount) { break }
+            results.append(trial: result, effects: made)
+        }
+        return results.items.isEmpty ? nil : results
     }
 
     /// The elements all get the new stamp, and nothing older is left.

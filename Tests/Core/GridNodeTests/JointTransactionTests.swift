@@ -1,0 +1,161 @@
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+import Testing
+
+@testable import GridNode
+
+@Suite("Data planes: parts of a transaction with several slots")
+struct JointTransactionTests {
+    private let keys = (0..<40).map { bytes("key:\($0)") }
+
+    private func makeCluster(_ count: Int = 4, legacy: Set<Int> = []) -> PlaneCluster {
+        let cluster = PlaneCluster(count, legacy: legacy)
+        cluster.warmUp()
+        return cluster
+    }
+
+    private func incrementingAll(in cluster: PlaneCluster) -> CrossSlotTransaction {
+        CrossSlotTransaction(
+            requiring: [],
+            steps: keys.map { .update(EntryUpdate(key: $0, value: .edit(.add(1)), expiry: .keep)) },
+            holder: cluster.replicas[0].locks.makeHolder(), concern: .one,
+            joining: SlotJoining(at: cluster.replicas[0]))
+    }
+
+    private func requests(of progress: CrossSlotTransaction.Progress) -> [CacheRequest] {
+        if case .ask(let requests) = progress { requests } else { [] }
+    }
+
+    /// Makes the requests side by side at node 0; `meanwhile` is called in each millisecond until they are answered.
+    private func answers(
+        to progress: CrossSlotTransaction.Progress, in cluster: PlaneCluster,
+        meanwhile: (Int) -> Void = { _ in }
+    ) -> [CacheAnswer] {
+        let operations = requests(of: progress).map { cluster.begin($0, at: 0) }
+        for milliseconds in 0..<2_000
+        where operations.contains(where: { cluster.answer(to: $0, at: 0) == nil }) {
+            meanwhile(milliseconds)
+            cluster.wire.advance(by: .milliseconds(1))
+        }
+        return operations.compactMap { cluster.answer(to: $0, at: 0) }
+    }
+
+    private func finish(
+        _ transaction: inout CrossSlotTransaction, from first: CrossSlotTransaction.Progress,
+        in cluster: PlaneCluster
+    ) -> [ValueEdit.Outcome?]? {
+        var progress = first
+        for _ in 0..<10 where !requests(of: progress).isEmpty {
+            progress = transaction.receive(answers(to: progress, in: cluster))
+        }
+        guard case .ended(.decided(let results?)) = progress else { return nil }
+        return results.map { if case .updated(let result) = $0 { result.edit } else { nil } }
+    }
+
+    private var ones: [ValueEdit.Outcome?] { keys.map { _ in .number(1) } }
+
+    @Test("Each primary gets one request, and the entry node keeps the new entries of only its own slots")
+    func oneRequest() {
+        let cluster = makeCluster()
+        var transaction = incrementingAll(in: cluster)
+        let first = transaction.begin()
+
+        #expect(requests(of: first).count == 4 && finish(&transaction, from: first, in: cluster) == ones)
+        for key in keys {
+            #expect(cluster.held(key, at: 0) == (cluster.replicas[0].owns(KeySlot(of: key.span)) ? "1" : nil))
+            #expect(cluster.read(key, at: 0) == "1")
+        }
+        #expect(cluster.replicas.allSatisfy { $0.locks.isEmpty })
+    }
+
+    @Test("While a member of an older release is there, each slot gets a request")
+    func olderMember() {
+        var transaction = incrementingAll(in: makeCluster(legacy: [3]))
+
+        #expect(requests(of: transaction.begin()).count == keys.count)
+    }
+
+    @Test(
+        "Stand-ins take over the slots of a primary that is lost before or after it has locked",
+        arguments: [false, true])
+    func lostPrimary(hasLocked: Bool) {
+        let cluster = makeCluster()
+        var transaction = incrementingAll(in: cluster)
+        var progress = transaction.begin()
+        if hasLocked { progress = transaction.receive(answers(to: progress, in: cluster)) }
+
+        cluster.wire.stations[2].isDown = true
+        cluster.wire.cut(2)
+
+        #expect(finish(&transaction, from: progress, in: cluster) == ones)
+        #expect(keys.allSatisfy { cluster.read($0, at: 0) == "1" })
+    }
+
+    @Test("A commit whose primary stalls is applied once", arguments: [100, 400, 600, 800, 1_500])
+    func stalledPrimary(milliseconds: Int) {
+        let cluster = makeCluster()
+        var transaction = incrementingAll(in: cluster)
+        let commit = transaction.receive(answers(to: transaction.begin(), in: cluster))
+
+        cluster.wire.stations[2].isDeaf = true
+        let end = transaction.receive(
+            answers(to: commit, in: cluster) { if $0 == milliseconds { cluster.wire.undeafen(2) } })
+        cluster.wire.undeafen(2)
+        cluster.wire.advance(by: .seconds(2))
+
+        #expect(finish(&transaction, from: end, in: cluster) == ones)
+        #expect(keys.allSatisfy { cluster.read($0, at: 0) == "1" })
+    }
+
+    @Test("A commit whose answer is late is applied once, and reported", arguments: [400, 600, 800])
+    func lateAnswer(milliseconds: Int) {
+        let cluster = makeCluster()
+        var transaction = incrementingAll(in: cluster)
+        let commit = transaction.receive(answers(to: transaction.begin(), in: cluster))
+
+        cluster.wire.stations[0].isDeaf = true
+        let end = transaction.receive(
+            answers(to: commit, in: cluster) { if $0 == milliseconds { cluster.wire.undeafen(0) } })
+
+        #expect(finish(&transaction, from: end, in: cluster) == ones)
+        #expect(keys.allSatisfy { cluster.read($0, at: 0) == "1" })
+    }
+
+    @Test("A commit follows the slots that have moved to a new member since they were locked")
+    func join() {
+        let cluster = makeCluster(3)
+        for number in 0..<2 { cluster.place(number, on: 2) }
+        var transaction = incrementingAll(in: cluster)
+        let commit = transaction.receive(answers(to: transaction.begin(), in: cluster))
+
+        cluster.replicas[2].primaryState.doubt(nil, at: .zero)
+        for number in 0..<3 { cluster.place(number, on: 3) }
+
+        #expect(requests(of: commit).count == 2 && finish(&transaction, from: commit, in: cluster) == ones)
+        #expect(keys.allSatisfy { cluster.read($0, at: 1) == "1" })
+        #expect(cluster.replicas.allSatisfy { $0.locks.isEmpty })
+    }
+
+    @Test("A holder that finds a further key locked gives up its own locks in that part")
+    func growingHolder() {
+        let cluster = makeCluster()
+        let own = keys.filter { cluster.replicas[1].ownership.isPrimary(of: KeySlot(of: $0.span)) }
+        func reading(_ keys: some Sequence<[UInt8]>, as holder: UInt64) -> [CacheAnswer] {
+            var transaction = CrossSlotTransaction(
+                requiring: [], steps: keys.map { .read(key: $0) }, holder: holder, concern: .one,
+                aim: .readOnLocking,
+                joining: SlotJoining(at: cluster.replicas[0]))
+            return answers(to: transaction.begin(), in: cluster)
+        }
+
+        #expect(
+            reading([own[0]], as: 1) + reading([own[1]], as: 2) == [
+                .decided([.missing]), .decided([.missing]),
+            ])
+        #expect(reading(own.prefix(2), as: 1) == [SlotTransaction.busyAnswer])
+        #expect(reading(own.prefix(2), as: 2) == [.decided([.missing, .missing])])
+    }
+}

@@ -1,0 +1,261 @@
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import Synchronization
+import Testing
+
+@testable import GridCommands
+@testable import GridNode
+
+/// Where a script runs.
+enum ScriptPlace: CaseIterable {
+    case primary
+    case entryNode
+    /// An entry node whose primary is of a release without joint transactions.
+    case beforeOlderPrimary
+
+    func connect(to node: LoneNode) throws -> SessionHarness {
+        switch self {
+        case .primary:
+            node.facilities.hostScripts(.untimed)
+            return node.connect()
+        case .entryNode: return try node.connectElsewhere()
+        case .beforeOlderPrimary:
+            return try node.connectElsewhere(
+                capabilities: Capabilities.current.subtracting(.jointTransactions))
+        }
+    }
+}
+
+extension SessionHarness {
+    @discardableResult
+    fileprivate func call(_ parts: [String]) -> String {
+        sendRaw(parts.reduce("*\(parts.count)\r\n") { $0 + "$\($1.utf8.count)\r\n\($1)\r\n" })
+    }
+
+    /// Runs the commands in one script, and returns their replies.
+    fileprivate func script(_ lines: [String], keys: [String]) -> String {
+        let calls = lines.map { "redis.pcall('" + $0.split(separator: " ").joined(separator: "','") + "')" }
+        return call(["EVAL", "return {\(calls.joined(separator: ","))}", "\(keys.count)"] + keys)
+    }
+
+    fileprivate func transaction(_ lines: [String]) -> String {
+        for line in ["MULTI"] + lines { command(line) }
+        return command("EXEC")
+    }
+
+    /// The rounds and bytes that `body` takes.
+    fileprivate func cost(of body: () -> Void) -> (rounds: Int, bytes: Int) {
+        (roundCount, movedByteCount) = (0, 0)
+        body()
+        return (roundCount, movedByteCount)
+    }
+
+    fileprivate func fill(_ command: String, _ key: String, _ element: (Int) -> [String]) {
+        call([command, key] + (0..<1_500).flatMap(element))
+    }
+}
+
+@Suite("Scripts and transactions cost what they touch")
+struct TransactionCostTests {
+    private let node: LoneNode
+
+    init() throws { node = try LoneNode(maximumValueByteCount: 1 << 20) }
+
+    private func stringCommand(_ random: inout SeededRandom) -> String {
+        let places = [0, 1, 9, 70_000, 70_004, 99_990, 99_999, 100_000, 100_020]
+        let (offset, bit) = (places[random.next(below: places.count)], random.next(below: 12))
+        let commands = [
+            "SETBIT s \(offset * 8 + bit) 1", "SETBIT s \(offset * 8 + bit) 0",
+            "GETBIT s \(offset * 8 + bit)",
+            "SETRANGE s \(offset) edit\(bit)", "GETRANGE s \(offset) \(offset + bit)",
+            "GETRANGE s -\(bit + 1) -1",
+            "APPEND s tail\(bit)", "STRLEN s", "BITCOUNT s \(offset) \(offset + 20)", "EXISTS s", "PERSIST s",
+            "BITFIELD s INCRBY u13 \(offset * 8 + bit) 77 GET u5 3 SET i9 \(560_000 + bit) -5",
+            "PEXPIRE s \(50_000 + bit)", "PTTL s",
+        ]
+        let rare = [
+            "DEL s", "SET s short", "BITCOUNT s", "SETRANGE s 300 " + String(repeating: "w", count: 9_000),
+        ]
+        return random.next(below: 16) == 0
+            ? rare[random.next(below: 4)] : commands[random.next(below: commands.count)]
+    }
+
+    private func collectionCommand(_ random: inout SeededRandom) -> String {
+        let number = [3, 4, 1_499, 1_500, 1_501][random.next(below: 5)]
+        let commands = [
+            "SADD set member-\(number)", "SREM set member-\(number)", "SISMEMBER set member-\(number)",
+            "SCARD set",
+            "HINCRBY hash field-\(number) 2", "HGET hash field-\(number)", "HDEL hash field-\(number)",
+            "HLEN hash",
+            "LPOP list", "RPUSH list new-\(number)", "LINDEX list -1", "LMOVE list list LEFT RIGHT",
+        ]
+        return commands[random.next(below: commands.count)]
+    }
+
+    @Test(
+        "Commands on long strings and large collections do in a script what they do outside",
+        arguments: ScriptPlace.allCases, [UInt64(1), 2, 3])
+    func sameResults(place: ScriptPlace, seed: UInt64) throws {
+        let (client, model) = (
+            try place.connect(to: node), try LoneNode(maximumValueByteCount: 1 << 20).connect()
+        )
+        var random = SeededRandom(seed: seed)
+        for harness in [client, model] {
+            harness.fill("SADD", "set") { ["member-\($0)"] }
+            harness.fill("HSET", "hash") { ["field-\($0)", "\($0)"] }
+            harness.fill("RPUSH", "list") { ["element-\($0)"] }
+        }
+
+        for round in 0..<6 {
+            let value = String(repeating: "abcdefghi\(round)", count: round == 0 ? 300 : 10_000)
+            for harness in [client, model] { harness.call(["SET", "s", value]) }
+            let strings = (0..<12).map { _ in stringCommand(&random) }
+            let key = ["set", "hash", "list"][round % 3]
+            let others = (0..<80).map { _ in collectionCommand(&random) }.filter {
+                place != .primary || $0.contains(key)
+            }
+
+            for (lines, key) in [(strings, "s"), (others, key)] {
+                let expected = lines.reduce("*\(lines.count)\r\n") { $0 + model.command($1) }
+                #expect(client.script(lines, keys: [key]) == expected, "\(lines)")
+            }
+            for line in ["GET s", "PTTL s", "SCARD set", "HMGET hash field-3 field-1500", "LRANGE list 0 -1"]
+            {
+                let isSame =
+                    client.send(SessionHarness.request(line)) == model.send(SessionHarness.request(line))
+                #expect(isSame, "\(line) after \(strings)")
+            }
+        }
+    }
+
+    @Test("A script moves only the bytes of a bitmap that it touches")
+    func bitmap() throws {
+        let client = try node.connectElsewhere()
+        client.command("SETBIT bits 7999999 1")
+        let lines = (0..<7).map { "SETBIT bits \($0 * 1_000_003) 1" } + ["STRLEN bits", "EXPIRE bits 100"]
+
+        let cost = client.cost { _ = client.script(lines, keys: ["bits"]) }
+
+        #expect(cost.rounds == 3 && cost.bytes < 1_000)
+        #expect(client.command("BITCOUNT bits") == ":8\r\n")
+    }
+
+    @Test(
+        "A script that sets a bit and clears it again still changes the expiry",
+        arguments: ScriptPlace.allCases)
+    func editWithoutDifference(place: ScriptPlace) throws {
+        let client = try place.connect(to: node)
+        client.command("SETBIT bits 799999 1")
+        let lines = [
+            "SETBIT bits 5 1", "SETBIT bits 5 0", "SETBIT bits 9000 1", "SETBIT bits 9000 0",
+            "EXPIRE bits 100",
+        ]
+
+        _ = client.script(lines, keys: ["bits"])
+
+        #expect(client.command("TTL bits") + client.command("BITCOUNT bits") == ":100\r\n:1\r\n")
+    }
+
+    @Test("A transaction moves only the bytes of a string that it reads")
+    func partsInTransaction() throws {
+        let client = try node.connectElsewhere()
+        client.command("SETRANGE long 900000 end")
+        var replies = ""
+
+        let cost = client.cost {
+            replies = client.transaction(["STRLEN long", "GETRANGE long -3 -1", "EXISTS long other"])
+        }
+
+        #expect(replies == "*3\r\n:900003\r\n$3\r\nend\r\n:1\r\n" && cost.bytes < 100)
+    }
+
+    @Test("Any number of operations on large collections take one further round")
+    func largeCollections() throws {
+        let client = try node.connectElsewhere()
+        for key in ["a", "b", "c"] { client.fill("SADD", key) { ["member-\($0)"] } }
+        let lines = (0..<60).map { "SADD \(["a", "b", "c"][$0 % 3]) new-\($0)" }
+
+        let cost = client.cost { _ = client.script(lines, keys: ["a", "b", "c"]) }
+
+        // The script reads, tries its operations, locks, and commits.
+        #expect(cost.rounds == 4 && cost.bytes < 8_000)
+        #expect(client.command("SCARD a") == ":1520\r\n")
+    }
+
+    @Test("A script with 1,000 undeclared keys takes two requests once it is known")
+    func undeclaredKeys() throws {
+        let client = try node.connectElsewhere()
+        let script = "for _, key in ipairs(ARGV) do redis.call('HINCRBY', key, 'n', 1) end return #ARGV"
+        let call = ["EVAL", script, "0"] + (0..<1_000).map { "token:\($0)" }
+        client.call(call)
+
+        let cost = client.cost { #expect(client.call(call) == ":1000\r\n") }
+
+        #expect(cost.rounds == 2 && node.replica.locks.isEmpty)
+        #expect(client.command("HGET token:999 n") == "$1\r\n2\r\n")
+    }
+
+    @Test("After one conflict a script locks its keys before it reads them")
+    func conflict() throws {
+        let (client, rival) = (try node.connectElsewhere(), node.connect())
+        var acts: [SlotTransaction.Locking.Act?] = []
+        client.interference = { request in
+            guard case .transaction(let part, _) = request else { return }
+            if part.locking?.act == .attempt { rival.command("INCR a") }
+            acts.append(part.locking?.act)
+        }
+
+        #expect(client.script(["INCR a", "INCR b"], keys: ["a", "b"]) == "*2\r\n:2\r\n:1\r\n")
+        #expect(acts == [nil, .attempt, .release, .take, .commit])
+    }
+
+    @Test("A script that has held its locks for long validates its reads before it commits")
+    func slowScript() throws {
+        let nanoseconds = Atomic<UInt64>(0)
+        let timer = LockTimer {
+            Instant(nanoseconds: nanoseconds.add(100_000_000, ordering: .relaxed).newValue)
+        }
+        let client = try node.connectElsewhere(lockTimer: timer)
+        _ = client.script(["INCR a", "INCR b"], keys: ["a", "b"])
+        var acts: [SlotTransaction.Locking.Act?] = []
+        client.interference = { if case .transaction(let part, _) = $0 { acts.append(part.locking?.act) } }
+
+        #expect(client.script(["INCR a", "INCR b"], keys: ["a", "b"]) == "*2\r\n:2\r\n:2\r\n")
+        #expect(acts == [.take, .attempt, .commit])
+    }
+
+    @Test("A script that a guess leads beyond its memory limit runs again without guesses")
+    func misleadingGuess() throws {
+        let client = try node.connectElsewhere()
+        client.fill("RPUSH", "list") { ["element-\($0)"] }
+        let script = """
+            local length, text, sum = redis.call('LLEN', KEYS[1]), 'x', 0
+            while sum < 3000 do sum = sum + length text = text .. text end
+            return sum
+            """
+
+        #expect(client.call(["EVAL", script, "1", "list"]) == ":3000\r\n")
+    }
+}
+
+@Suite("Some of the bytes of a value")
+struct ByteRunsTests {
+    @Test("Runs hold the latest byte that was written at each offset", arguments: 0..<20 as Range<UInt64>)
+    func model(seed: UInt64) {
+        var (random, runs, model) = (SeededRandom(seed: seed), ByteRuns(), [UInt8](repeating: 0, count: 80))
+        for byte in UInt8(1)...16 {
+            let (offset, count) = (random.next(below: 70), random.next(below: 9))
+            runs.write(.init(Array(repeating: byte, count: count), at: offset))
+            model.replaceSubrange(offset..<offset + count, with: repeatElement(byte, count: count))
+
+            let start = random.next(below: 70)
+            var window = ValuePiece(Array(repeating: 0, count: random.next(below: 10)), at: start)
+            runs.overlay(&window)
+            #expect(window.bytes[...] == model[window.range])
+            #expect(runs.covers(window.range) == !model[window.range].contains(0))
+            #expect(runs.byteCount == model.count { $0 != 0 })
+        }
+    }
+}
