@@ -139,6 +139,26 @@ struct JointTransactionTests {
         #expect(cluster.replicas.allSatisfy { $0.locks.isEmpty })
     }
 
+    @Test("A transaction finds the keys that their primary has evicted and another owner still holds")
+    func evictedKeys() {
+        let cluster = makeCluster()
+        let held = stride(from: 0, to: keys.count, by: 3).map { keys[$0] }
+        for key in held { _ = cluster.write("41", key, .all, at: 0) }
+        cluster.wire.advance(by: .milliseconds(100))
+        for key in held {
+            for number in 0..<4 where cluster.replicas[number].ownership.isPrimary(of: KeySlot(of: key.span))
+            {
+                cluster.evict(key, at: number)
+                #expect(cluster.held(key, at: number) == nil)
+            }
+        }
+        var transaction = incrementingAll(in: cluster)
+
+        let results = finish(&transaction, from: transaction.begin(), in: cluster)
+
+        #expect(results == keys.map { .number(held.contains($0) ? 42 : 1) })
+    }
+
     @Test("A holder that finds a further key locked gives up its own locks in that part")
     func growingHolder() {
         let cluster = makeCluster()

@@ -57,6 +57,8 @@ struct ReplicaQuery: ~Copyable {
         /// For each key, whether this node or a respondent has its slot synced, so that finding no entry proves that it is absent.
         var isSynced: [Bool]
         var tally: TakeoverTally
+        /// Who is asked about which key; `nil` if all respondents are asked about all.
+        var screening: HolderScreening?
     }
 
     /// How soon this node tries again to ask a respondent whose connection had no room.
@@ -106,9 +108,12 @@ struct ReplicaQuery: ~Copyable {
         let ownership = replica.ownership
         let stamp = replica.clock.stamp(at: now.wall)
         let queryRequests = queryRequests(for: forwarded, reason, isBrief: !isFetch)
+        let screening =
+            reason == .eviction && !isFetch && queryRequests.count > 1
+            ? HolderScreening(of: queryRequests, in: ownership, over: rpc) : nil
         var nodes =
             source.map { [ownership.table.index(of: $0)].compactMap { $0 } }
-            ?? respondents(of: queryRequests.map(\.slot), reason, ownership)
+            ?? screening?.nodes ?? respondents(of: forwarded.slots, reason, ownership)
         if reason == .standIn, !isFetch, let primary = ownership.ordering.primary(of: forwarded.slot) {
             // The stand-in does not wait for the silent primary again, but tells it, so that it marks the slot as unconfirmed.
             nodes.removeAll { $0 == primary }
@@ -127,7 +132,7 @@ struct ReplicaQuery: ~Copyable {
                 round: PeerRound(asking: nodes, in: ownership), findings: Findings(ownership: ownership),
                 queryResults: queryRequests.map { queryResults(for: $0, reason) },
                 isSynced: queryRequests.map { replica.isSynced($0.slot) },
-                tally: TakeoverTally(ownership, respondentCount: nodes.count)))
+                tally: TakeoverTally(ownership, respondentCount: nodes.count), screening: screening))
         if isFetch { fetches.append(key) }
         return advance(key, over: &rpc, at: now)
     }
@@ -165,6 +170,19 @@ struct ReplicaQuery: ~Copyable {
                         node: node, isOfOwner: isOfOwner, isServed: isOfOwner || queryResponse.isSynced,
                         version: version, entry: queryResponse.entry))
             }
+            return poll.round.isOver
+        }
+        return isOver == true ? conclude(key, over: &rpc, at: now) : nil
+    }
+
+    /// Takes a respondent's answer to the message of a ``HolderScreening`` that began at `start`.
+    mutating func receive(
+        holdings: [UInt8], from node: UInt16, start: Int, for key: Key, over rpc: inout PeerRPC,
+        at now: Moment
+    ) -> ForwardingStep? {
+        let isOver = polls.update(key) { poll in
+            poll.screening?.receive(holdings, of: node, from: start)
+            poll.round.noteAnswer(from: node, over: rpc)
             return poll.round.isOver
         }
         return isOver == true ? conclude(key, over: &rpc, at: now) : nil
@@ -268,15 +286,11 @@ struct ReplicaQuery: ~Copyable {
             return .answer(poll.forwarded, .timedOut(silent: silent))
         }
         let age = now.instant.elapsed(since: poll.beganAt)
-        let asksOwners = poll.reason == .eviction && !poll.isFetch && poll.forwarded.hasSeveralSlots
+        let screening = poll.screening
         poll.round.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now) { node, rpc in
-            // The slots of one primary have different owners, and only those can hold what the primary has evicted.
-            let indices = queryRequests.indices.filter {
-                !asksOwners || ownership.respondents(of: queryRequests[$0].slot, limit: 0).contains(node)
-            }
-            return Self.ask(
-                indices.map { ($0, queryRequests[$0]) }, of: node, in: ownership, for: key, tracedBy: trace,
-                over: &rpc, at: now)
+            Self.ask(
+                queryRequests, screening, of: node, in: ownership, for: key, tracedBy: trace, over: &rpc,
+                at: now)
         }
         polls[key] = poll
         guard !poll.round.isOver else { return conclude(key, over: &rpc, at: now) }
@@ -287,17 +301,29 @@ struct ReplicaQuery: ~Copyable {
 
     /// Returns `nil`, and leaves nothing pending, when the connection has no room for all of `queryRequests`.
     private static func ask(
-        _ queryRequests: [(index: Int, ReplicaQueryRequest)], of node: UInt16, in ownership: Ownership,
+        _ queryRequests: [ReplicaQueryRequest], _ screening: HolderScreening?, of node: UInt16,
+        in ownership: Ownership,
         for key: Key,
         tracedBy trace: TraceContext?, over rpc: inout PeerRPC, at now: Moment
     ) -> [PeerRequest.Key]? {
         let dialect = ForwardingDialect(of: node, in: ownership, over: rpc)
         var requests: [PeerRequest.Key] = []
-        for (index, queryRequest) in queryRequests {
+        let firstRound = screening.flatMap { $0.isOver ? nil : $0 }
+        for index in firstRound?.starts(for: node) ?? screening?.indices(for: node)
+            ?? Array(queryRequests.indices)
+        {
             let request = rpc.ask(
-                ownership.addresses[Int(node)], kind: dialect.replicaQueryKind,
-                purpose: .write(.queryRequest(key, node: node, index: index)), tracedBy: trace, at: now
-            ) { dialect.write(queryRequest, into: &$0) }
+                ownership.addresses[Int(node)],
+                kind: firstRound == nil ? dialect.replicaQueryKind : DataKind.sharedPoll,
+                purpose: .write(
+                    firstRound == nil
+                        ? .queryRequest(key, node: node, index: index)
+                        : .screening(key, node: node, start: index)),
+                tracedBy: firstRound == nil ? trace : nil, at: now
+            ) {
+                guard let firstRound else { return dialect.write(queryRequests[index], into: &$0) }
+                firstRound.write(queryRequests, for: node, from: index, into: &$0)
+            }
             guard let request else {
                 for request in requests { rpc.take(request) }
                 return nil
@@ -312,6 +338,13 @@ struct ReplicaQuery: ~Copyable {
     private mutating func conclude(_ key: Key, over rpc: inout PeerRPC, at now: Moment)
         -> ForwardingStep?
     {
+        let hasScreened = polls.update(key) { poll in
+            guard poll.screening?.isOver == false else { return false }
+            poll.screening?.end()
+            poll.round = PeerRound(asking: poll.screening?.nodes ?? [], in: poll.round.ownership)
+            return true
+        }
+        guard hasScreened != true else { return advance(key, over: &rpc, at: now) }
         guard var poll = polls.remove(key) else { return nil }
         timetable.skip { [polls] in !polls.contains($0) }
         let ownership = poll.round.ownership

@@ -23,6 +23,7 @@ struct WriteCoordinator: ~Copyable {
     enum Question: Sendable {
         case forwarded(RequestForwarder.Key)
         case queryRequest(ReplicaQuery.Key, node: UInt16, index: Int)
+        case screening(ReplicaQuery.Key, node: UInt16, start: Int)
         case confirmation(WriteConfirmer.Key, node: UInt16, index: Int)
         case recall(WriteConfirmer.Key)
     }
@@ -196,6 +197,9 @@ struct WriteCoordinator: ~Copyable {
         case (.queryRequest(let key, let node, let index), DataKind.readAnswer):
             step = poll.receive(
                 try reader.readLegacyQueryResponse(), from: node, about: index, for: key, over: &rpc, at: now)
+        case (.screening(let key, let node, let start), DataKind.sharedPollAnswer):
+            let holdings = [UInt8](copying: try reader.readBytes(reader.remainingByteCount))
+            step = poll.receive(holdings: holdings, from: node, start: start, for: key, over: &rpc, at: now)
         case (.confirmation(let key, let node, let index), DataKind.replicated):
             let receipt = ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries
             let isOwner = try reader.readOwnerMark() || replica.isLeaving
@@ -205,7 +209,7 @@ struct WriteCoordinator: ~Copyable {
                 over: &rpc, at: now)
         case (.recall(let key), DataKind.recallAnswer):
             step = confirmer.endRecall(for: key, over: &rpc)
-        case (.forwarded, _), (.queryRequest, _), (.confirmation, _), (.recall, _):
+        case (.forwarded, _), (.queryRequest, _), (.screening, _), (.confirmation, _), (.recall, _):
             return false
         }
         proceed(step, over: &rpc, at: now)
@@ -248,7 +252,7 @@ struct WriteCoordinator: ~Copyable {
             switch question {
             case .forwarded(let key):
                 forwarder.fail(key, wasSent: wasSent, at: now)
-            case .queryRequest(let key, let node, let index):
+            case .queryRequest(let key, let node, let index), .screening(let key, let node, let index):
                 poll.receive(nil, from: node, about: index, for: key, over: &rpc, at: now)
             case .confirmation(let key, let node, let index):
                 confirmer.receive(nil, from: node, about: index, for: key, over: &rpc, at: now)
