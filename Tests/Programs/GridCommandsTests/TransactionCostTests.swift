@@ -171,6 +171,35 @@ struct TransactionCostTests {
         #expect(replies == "*3\r\n:900003\r\n$3\r\nend\r\n:1\r\n" && cost.bytes < 100)
     }
 
+    @Test(
+        "A command that does not need the bytes of a long string moves few of them",
+        arguments: [
+            "MEMORY USAGE long", "OBJECT ENCODING long", "OBJECT IDLETIME long", "COPY short long",
+            "RENAMENX short long", "MSETNX long 1 other 2",
+        ])
+    func outlines(line: String) throws {
+        let (client, model) = (try node.connectElsewhere(), node.connect())
+        for line in ["SETRANGE long 900000 end", "SET short 1"] { client.command(line) }
+        var replies = ""
+
+        let cost = client.cost { replies = client.script([line, "GET short"], keys: ["long", "short"]) }
+
+        #expect(replies == "*2\r\n" + model.command(line) + "$1\r\n1\r\n" && cost.bytes < 300)
+    }
+
+    @Test("A command that fails in a transaction leaves no change of its own, and keeps the earlier ones")
+    func failedCommand() throws {
+        let client = try node.connectElsewhere()
+        client.command("SET text 1")
+
+        let replies = client.transaction([
+            "RPUSH list a b", "LMOVE list text LEFT LEFT", "LMOVE list other LEFT LEFT", "LRANGE list 0 -1",
+        ])
+
+        #expect(
+            replies.hasPrefix("*4\r\n:2\r\n-WRONGTYPE") && replies.hasSuffix("$1\r\na\r\n*1\r\n$1\r\nb\r\n"))
+    }
+
     @Test("Any number of operations on large collections take one further round")
     func largeCollections() throws {
         let client = try node.connectElsewhere()

@@ -383,8 +383,8 @@ package struct Executor: Sendable {
                         ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
                     readsValue: rule.readsValue, compresses: rule.stores, within: holding
                 ) { change(&decision, ofKey: key, in: slot, $0, $1, operand, executionGuard, &obstacle) }
-                if rule.boundsCounter, decision.written == nil {
-                    noteUse(ofKey: key, fingerprint, at: wall, within: holding)
+                if decision.written == nil {
+                    noteUnchanged(rule, ofKey: key, fingerprint, at: wall, within: holding)
                 }
             } else {
                 try LabelledEntries(of: store).update(
@@ -419,11 +419,17 @@ package struct Executor: Sendable {
         return change
     }
 
-    /// Marks a counter at its bound as used: it is no longer written, but must not be evicted as idle while it refuses requests.
+    /// Does for an update that has changed nothing what a write would have done.
     @inline(never)
-    private func noteUse(
-        ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at wall: WallTime, within holding: HeldShard?
+    private func noteUnchanged(
+        _ rule: UpdateRule, ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at wall: WallTime,
+        within holding: HeldShard?
     ) {
+        if rule.editsBits, holding == nil {
+            TransactionExecutor.expand([UInt8](copying: key), in: replica.store, at: wall)
+        }
+        // A counter at its bound must not be evicted as idle while it refuses requests.
+        guard rule.boundsCounter else { return }
         replica.store.visitStoredEntry(
             forKey: key, fingerprint, readAt: wall, extent: .outline, within: holding
         ) { _, _ in }

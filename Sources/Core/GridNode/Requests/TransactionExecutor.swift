@@ -34,9 +34,8 @@ struct TransactionExecutor {
             return try ScriptExecutor(replica: replica, executionGuard: executionGuard, wall: wall)
                 .execute(script.span, isReadOnly: !transaction.isUpdate, on: keys, in: transaction.slots[0])
         }
-        for case .read(let key, .parts(let parts)) in transaction.steps
-        where parts.first ?? .nothing != .nothing {
-            Self.expand(key, in: store, at: wall)
+        for step in transaction.steps where step.readsParts {
+            Self.expand(step.key, in: store, at: wall)
         }
         let result = try decide(transaction, isValidated: isValidated, within: nil)
         for write in (try? result.get())?.writes ?? [] {
@@ -125,6 +124,17 @@ struct TransactionExecutor {
         return transaction.steps.filter(\.mayGrow).allSatisfy { step in
             byteCount += step.byteCount + min(step.offset, store.configuration.maximumValueByteCount)
             return admission.hasRoom(for: byteCount, in: KeySpace(of: step.key.span))
+        }
+    }
+}
+
+extension SlotTransaction.Step {
+    /// Whether it reads some bytes of a string, which may be long.
+    fileprivate var readsParts: Bool {
+        switch self {
+        case .read(_, .parts(let parts)): parts.contains { $0 != .nothing }
+        case .read: false
+        case .update(let update): if case .edit(.editBits) = update.value { true } else { false }
         }
     }
 }

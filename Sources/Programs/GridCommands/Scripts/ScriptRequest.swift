@@ -59,7 +59,7 @@ struct ScriptRequest: Sendable {
 
     /// The script as an optimistic transaction, which first tries to send it to the primary if that is allowed.
     var optimisticTransaction: OptimisticTransaction {
-        OptimisticTransaction(of: keys, script: self, readsBriefly: true) {
+        OptimisticTransaction(of: keys, script: self, wholeKeyCount: 0) {
             [call, keys] workspace, client throws(CommandError) in
             guard let parts = ScriptCall(call.span) else {
                 preconditionFailure("a call that was made here cannot be read")

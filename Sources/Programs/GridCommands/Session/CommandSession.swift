@@ -306,8 +306,8 @@ package struct CommandSession: ~Copyable {
             return carryOut(optimisticTransaction.begun(&client), by: replica, at: now)
         }
         let executor = client.decidesAtOnce ? replica.map(Executor.init) : nil
-        guard case .proceed(let requests, let continuation) = outcome, requests.count == 1,
-            let answer = executor?.answer(requests[0], at: now, waking: &wokenOutboxes)
+        guard case .proceed(let requests, let part, let continuation) = outcome, requests.count == 1,
+            let answer = executor?.answer(requests[0], part: part, at: now, waking: &wokenOutboxes)
         else { return carryOut(outcome) }
         localReads.note(answer, to: requests[0], ofCommand: commandCount)
         followUp = client.goOn(continuation, after: [answer], isUpdate: requests[0].isUpdate)
@@ -331,9 +331,9 @@ package struct CommandSession: ~Copyable {
         case .performAll(let requests, let reply):
             phase = .awaitingAnswers(reply, count: requests.count)
             return performAll(requests, isUpdate: reply.isOfUpdates)
-        case .proceed(let requests, let continuation):
+        case .proceed(let requests, let part, let continuation):
             let isUpdate = requests.contains(where: \.isUpdate)
-            phase = .awaitingFollowUp(continuation, isUpdate: isUpdate)
+            phase = .awaitingFollowUp(continuation, isUpdate: isUpdate, part: part)
             return performAll(requests, isUpdate: isUpdate)
         case .attempt(let requests, let continuation):
             phase = .awaitingFollowUp(continuation, isUpdate: nil)
@@ -434,7 +434,7 @@ package struct CommandSession: ~Copyable {
         case .awaitingAnswers(let reply, let count):
             precondition(answers.count == count, "\(count) requests have \(answers.count) answers")
             client.write(reply, answers)
-        case .awaitingFollowUp(let continuation, let isUpdate):
+        case .awaitingFollowUp(let continuation, let isUpdate, _):
             followUp = client.goOn(continuation, after: answers, isUpdate: isUpdate)
         case .ready, .awaitingQuery, .awaitingAdministration, .blocked, .closing, .aborted:
             preconditionFailure("no command waits for answers")

@@ -6,7 +6,7 @@ enum SessionPhase {
     case awaitingAnswer(PendingReply)
     case awaitingAnswers(CombinedReply, count: Int)
     /// If `isUpdate` is `nil`, failed answers go to the continuation instead of becoming an error reply.
-    case awaitingFollowUp(CommandContinuation, isUpdate: Bool?)
+    case awaitingFollowUp(CommandContinuation, isUpdate: Bool?, part: ValuePart = .whole)
     case blocked(Blocking)
     case awaitingQuery(ClusterQueryContinuation)
     case awaitingAdministration
@@ -35,8 +35,8 @@ enum SessionPhase {
         switch self {
         case .awaitingAnswer(let reply): reply.part
         case .awaitingAnswers(let reply, _): reply.part
-        case .ready, .awaitingFollowUp, .awaitingQuery, .awaitingAdministration, .closing, .aborted,
-            .blocked:
+        case .awaitingFollowUp(_, _, let part): part
+        case .ready, .awaitingQuery, .awaitingAdministration, .closing, .aborted, .blocked:
             .whole
         }
     }

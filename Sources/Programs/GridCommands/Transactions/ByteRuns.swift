@@ -9,6 +9,8 @@ struct ByteRuns: Sendable {
     /// Adds bytes, which replace those that it has at their offsets.
     mutating func write(_ piece: ValuePiece) {
         guard !piece.bytes.isEmpty else { return }
+        // This shares the bytes of a whole value instead of copying them.
+        guard !pieces.isEmpty else { return (pieces, byteCount) = ([piece], piece.bytes.count) }
         let first = firstIndex(endingAtOrAfter: piece.offset)
         let end = pieces[first...].firstIndex { $0.offset > piece.range.upperBound } ?? pieces.count
         byteCount -= pieces[first..<end].reduce(0) { $0 + $1.bytes.count }

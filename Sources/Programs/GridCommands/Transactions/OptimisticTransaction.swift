@@ -36,8 +36,8 @@ struct OptimisticTransaction: Sendable {
     private(set) var keys: [[UInt8]]
     /// The declared keys of a script that were left out of ``keys``, because its first run finds out which keys it uses.
     private var unusedKeys: [[UInt8]]?
-    /// Whether a long string is read as an outline at first.
-    private var readsBriefly: Bool
+    /// How many of the first keys are read whole; under the others, a long string is read as an outline at first.
+    private var wholeKeyCount: Int
     private var guesses = true
     /// Runs the commands and writes their replies; it must change no other client state, because each retry calls it again.
     let perform: Performance
@@ -63,7 +63,7 @@ struct OptimisticTransaction: Sendable {
 
     init(
         of keys: [[UInt8]], watching watched: [SlotTransaction.Requirement] = [],
-        script: ScriptRequest? = nil, readsBriefly: Bool = false,
+        script: ScriptRequest? = nil, wholeKeyCount: Int = .max,
         _ perform: @escaping Performance
     ) {
         var named = Set<[UInt8]>()
@@ -74,19 +74,19 @@ struct OptimisticTransaction: Sendable {
             ? keys : keys.filter { Replica.isValid(keyByteCount: $0.count) && named.insert($0).inserted }
         self.watched = watched
         self.script = script
-        self.readsBriefly = readsBriefly
+        self.wholeKeyCount = wholeKeyCount
         guesses = script?.script.habits.toleratesGuesses ?? true
         self.perform = perform
     }
 
     /// Runs the steps of one command atomically, or one after the other while members of an older release prevent that.
     static func ofOneCommand(
-        _ keys: [[UInt8]], _ client: inout ClientState,
+        _ keys: [[UInt8]], wholeKeyCount: Int = .max, _ client: inout ClientState,
         _ steps: @escaping @Sendable (ClientState) -> CommandOutcome
     ) throws(CommandError) -> CommandOutcome {
         guard client.canTransact(keys) else { return steps(client) }
         return .runOptimistically(
-            OptimisticTransaction(of: keys) { workspace, client in
+            OptimisticTransaction(of: keys, wholeKeyCount: wholeKeyCount) { workspace, client in
                 _ = workspace.finish(steps(client), &client)
             })
     }
@@ -151,13 +151,15 @@ struct OptimisticTransaction: Sendable {
             }
         }
         let joining = client.facilities.slotJoining
-        let extent: SlotTransaction.Extent = readsBriefly && joining != nil ? .brief : .whole
-        if isOfOneKey, extent == .whole {
+        let wholeKeyCount = joining == nil ? .max : wholeKeyCount
+        if isOfOneKey, wholeKeyCount > 0 {
             return .proceed([.orderedRead(key: keys[0])]) { answers, client throws(CommandError) in
                 try carryOut(on: answers, &client)
             }
         }
-        let steps = keys.map { SlotTransaction.Step.read(key: $0, extent: extent) }
+        let steps = keys.indices.map {
+            SlotTransaction.Step.read(key: keys[$0], extent: $0 < wholeKeyCount ? .whole : .brief)
+        }
         if let holder {
             // After a conflict under locks, a round may be too slow to be trusted; reading in a second one needs no clock.
             let reading = CrossSlotTransaction(
@@ -295,9 +297,9 @@ struct OptimisticTransaction: Sendable {
                 let known = Set(next.keys)
                 (next.keys, next.unusedKeys) = (next.keys + unused.filter { !known.contains($0) }, [])
             }
-        } else if readsBriefly, raised.keepsWantingValues {
+        } else if wholeKeyCount < keys.count, raised.keepsWantingValues {
             // Otherwise each long string would take another run.
-            (next.readsBriefly, next.entries) = (false, [])
+            (next.wholeKeyCount, next.entries) = (.max, [])
         } else {
             let learning: CommandContinuation = { answers, client throws(CommandError) in
                 if let error = CommandError(

@@ -182,7 +182,7 @@ extension Transaction {
 
     /// Returns a transaction that runs the queued commands on copies of `keys`, unless a watched key has changed.
     func optimisticTransaction(of keys: [[UInt8]]) -> OptimisticTransaction {
-        OptimisticTransaction(of: keys + watchedKeys.map(\.key), watching: watchedKeys, readsBriefly: true) {
+        OptimisticTransaction(of: keys + watchedKeys.map(\.key), watching: watchedKeys, wholeKeyCount: 0) {
             (workspace, original) throws(CommandError) in
             var client = original
             defer { (original.reply, original.scriptNanoseconds) = (client.reply, client.scriptNanoseconds) }

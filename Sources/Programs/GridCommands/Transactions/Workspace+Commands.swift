@@ -58,8 +58,8 @@ extension Workspace {
             guard let answers = answers(to: requests, part: reply.part, &client) else { return .interrupted }
             if !answers.isEmpty { client.write(reply, answers) }
             return .replied
-        case .proceed(let requests, let continuation):
-            guard let answers = answers(to: requests, &client) else { return .interrupted }
+        case .proceed(let requests, let part, let continuation):
+            guard let answers = answers(to: requests, part: part, &client) else { return .interrupted }
             guard !answers.isEmpty else { return .replied }
             do throws(CommandError) {
                 return finish(try continuation(answers, &client), &client)

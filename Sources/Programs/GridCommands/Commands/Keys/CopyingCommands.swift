@@ -29,7 +29,7 @@ extension CommandTable {
             throw CommandError("ERR source and destination objects are the same")
         }
         let condition: EntryUpdate.Condition = replaces ? .always : .ifAbsent
-        return try OptimisticTransaction.ofOneCommand([source, target], &client) { client in
+        return try OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1, &client) { client in
             .proceed([.orderedRead(key: source)]) { answers, client in
                 guard let entry = answers[0].entry else {
                     client.reply.writeInteger(0)
@@ -52,7 +52,7 @@ extension CommandTable {
         }
         let source = request.bytes(at: 1)
         let target = keySpace.name(of: client.keySpace.key(named: source) ?? source)
-        return try OptimisticTransaction.ofOneCommand([source, target], &client) { _ in
+        return try OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1, &client) { _ in
             .proceed([.orderedRead(key: source)]) { answers, client in
                 guard answers[0].entry != nil else {
                     client.reply.writeInteger(0)
@@ -67,7 +67,7 @@ extension CommandTable {
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
         let (source, target) = (request.bytes(at: 1), request.bytes(at: 2))
-        return try OptimisticTransaction.ofOneCommand([source, target], &client) { client in
+        return try OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1, &client) { client in
             rename(source, to: target, client, .always) { $0.writeOkay() }
         }
     }
@@ -76,7 +76,7 @@ extension CommandTable {
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
         let (source, target) = (request.bytes(at: 1), request.bytes(at: 2))
-        return try OptimisticTransaction.ofOneCommand([source, target], &client) { client in
+        return try OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1, &client) { client in
             rename(source, to: target, client, .ifAbsent) { $0.writeInteger(1) }
         }
     }
@@ -132,7 +132,8 @@ extension CommandTable {
                 }
             }
             return .runOptimistically(
-                OptimisticTransaction(of: pairs.map(\.key)) { workspace, client throws(CommandError) in
+                OptimisticTransaction(of: pairs.map(\.key), wholeKeyCount: 0) {
+                    workspace, client throws(CommandError) in
                     client.reply.writeInteger(try workspace.require(request).steps == nil ? 0 : 1)
                 })
         }

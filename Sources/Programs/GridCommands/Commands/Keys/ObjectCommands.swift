@@ -43,7 +43,7 @@ extension CommandTable {
     /// `OBJECT FREQ key`, with which `redis-cli --hotkeys` ranks the keys.
     static func tellFrequency(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let key = request.bytes(at: 2)
-        return .proceed([client.read(key)]) { answers, client in
+        return .proceed([client.read(key)], reading: .nothing) { answers, client in
             guard answers[0].entry == nil else { return .administer(.tellFrequency(key)) }
             client.reply.writeNull()
             return .replied
@@ -61,7 +61,7 @@ extension CommandTable {
         }
         let key = request.bytes(at: 2)
         let overhead = Int64(entryOverheadByteCount + key.count)
-        return .proceed([client.read(key)]) { answers, client in
+        return .proceed([client.read(key)], reading: .nothing) { answers, client in
             guard let entry = answers[0].entry else {
                 client.reply.writeNull()
                 return .replied
@@ -83,7 +83,8 @@ extension CommandTable {
         _ request: RESPRequest, _ client: ClientState,
         _ write: @escaping @Sendable (FoundEntry, inout RESPWriter) -> Void
     ) -> CommandOutcome {
-        .proceed([client.read(request.bytes(at: 2))]) { answers, client in
+        let part = ValuePart(start: 0, end: Int64(embeddedByteCount))
+        return .proceed([client.read(request.bytes(at: 2))], reading: part) { answers, client in
             if let entry = answers[0].entry { write(entry, &client.reply) } else { client.reply.writeNull() }
             return .replied
         }

@@ -1,4 +1,5 @@
 import GridReplication
+import GridStore
 
 /// Begins a command: answers it, or says what it needs first.
 typealias CommandHandler =
@@ -22,7 +23,7 @@ enum CommandOutcome: Sendable {
     /// The answers to these requests, of which there is at least one; then this reply.
     case performAll([CacheRequest], then: CombinedReply)
     /// The answers to these requests, of which there is at least one; then whatever follows from them.
-    case proceed([CacheRequest], then: CommandContinuation)
+    case proceed([CacheRequest], reading: ValuePart = .whole, then: CommandContinuation)
     /// Like ``proceed(_:then:)``, but the continuation also receives failed answers.
     case attempt([CacheRequest], then: CommandContinuation)
     /// To run on copies of its keys, which are those of the enclosing script or transaction if there is one.
