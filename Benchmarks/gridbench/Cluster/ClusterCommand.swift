@@ -12,13 +12,16 @@ struct ClusterCommand {
         case sets
         case spreading
         case writes
+        case members
     }
 
     private var seconds = 3
     private var measures = Measure.allCases
+    private var memberCounts = [8, 24]
 
     init(_ arguments: ParsedCommand) throws(CommandProblem) {
         seconds = try arguments.number("--seconds", in: 1...600) ?? seconds
+        memberCounts = try arguments.number("--members", in: 4...100).map { [$0] } ?? memberCounts
         for name in arguments.values(of: "--only") {
             guard let measure = Measure(rawValue: name) else {
                 let names = Measure.allCases.map(\.rawValue).joined(separator: ", ")
@@ -30,6 +33,10 @@ struct ClusterCommand {
 
     func run() async throws(CommandProblem) {
         for measure in measures {
+            guard measure != .members else {
+                try await SpreadCalls.report(memberCounts: memberCounts, seconds: seconds)
+                continue
+            }
             let cluster = try await LoopbackCluster.start(3, replicaCount: measure == .reads ? 1 : 3) {
                 // Every read is to be remote.
                 $0.nearCacheCapacity = 0
@@ -57,6 +64,7 @@ struct ClusterCommand {
                 )
                 print(Table.line("writes", "writes/s", "copies", "wrong copies"))
                 try await measureLosses(in: cluster)
+            case .members: preconditionFailure("it starts clusters of its own")
             }
             await cluster.shutDown()
             print()
