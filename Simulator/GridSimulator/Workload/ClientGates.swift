@@ -23,13 +23,19 @@ final class ClientGates {
         admissions = Array(repeating: [], count: scenario.nodeCount)
     }
 
-    func gate(_ plane: Int, of life: MemberLife) -> RequestGate { admissions[life.member][plane].gate }
+    func gate(_ plane: Int, of life: MemberLife) -> RequestGate {
+        let gate = admissions[life.member][plane].gate
+        gate.follow(life.replica.ownership)
+        return gate
+    }
 
     func began(_ life: MemberLife, in world: World) {
         let byteLimit = RequestGate.byteLimit(
             memoryLimitInBytes: life.replica.store.memoryLimitInBytes, planeCount: life.planes.count)
         admissions[life.member] = life.planes.indices.map { plane in
-            let gate = RequestGate(for: life.configuration.dataPlane, byteLimit: byteLimit)
+            let gate = RequestGate(
+                for: life.configuration.dataPlane, byteLimit: byteLimit,
+                readsFromPrimary: life.configuration.readsFromPrimary)
             gate.onDue = { [unowned self, unowned world] in serve(plane, of: life, at: world.now, in: world) }
             return Admission(gate)
         }

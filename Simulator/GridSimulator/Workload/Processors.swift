@@ -41,10 +41,12 @@ final class Processors {
     ///
     /// `issue` adds an operation to the history, unless it begins one again that was `postponed`.
     func admit(
-        _ postponed: Int? = nil, byteCount: Int, at plane: Int, of life: MemberLife, in world: World,
+        _ request: CacheRequest, postponed: Int? = nil, byteCount: Int, at plane: Int, of life: MemberLife,
+        in world: World,
         _ issue: @escaping () -> Void
     ) {
         let gate = gates.gate(plane, of: life)
+        let lane = gate.lane(for: request, byteCount: byteCount)
         let begin = { [unowned self, unowned world] in
             let number = postponed ?? world.history.operations.count
             issue()
@@ -52,12 +54,12 @@ final class Processors {
             guard number < world.history.operations.count, world.history[number].answeredAt == nil else {
                 return
             }
-            charges[number] = (gate, gate.charge(byteCount: byteCount, at: world.now))
+            charges[number] = (gate, gate.charge(lane, byteCount: byteCount, at: world.now))
         }
         // A real thread gives its clients only a slice of each iteration.
         let isBusy = freeAt(plane, of: life, in: world) > world.now || postponed != nil
-        guard isBusy || gate.obstacle(byteCount: byteCount, at: world.now) != nil else { return begin() }
-        gate.wait(in: gate.lane(byteCount: byteCount), begin)
+        guard isBusy || !gate.isOpen(lane, at: world.now) else { return begin() }
+        gate.wait(in: lane, begin)
     }
 
     /// Takes the answer to an operation; one that is postponed is admitted again instead of being told to its client.
@@ -72,7 +74,8 @@ final class Processors {
             record.client % life.planes.count, record.request.byteCount + size.byteCount
         )
         world.history[operation].admittedAt = .distantFuture
-        admit(operation, byteCount: byteCount, at: plane, of: life, in: world) { [unowned world] in
+        admit(record.request, postponed: operation, byteCount: byteCount, at: plane, of: life, in: world) {
+            [unowned world] in
             guard !life.isOver else { return }
             world.history[operation].admittedAt = world.now
             world.begin(record.request, as: operation, size: size, by: life, plane: plane)

@@ -28,16 +28,16 @@ extension PlaneCalls {
         _ begin: @escaping (@escaping (CacheAnswer?) -> Void) -> Void
     ) {
         guard let gate = world.gates?.gate(plane, of: life), !request.usesLocks else { return begin(finish) }
+        let lane = gate.lane(for: request, byteCount: request.byteCount)
         let take = { [unowned world] in
             guard !life.isOver else { return finish(nil) }
-            let charge = gate.charge(byteCount: request.byteCount, at: world.now)
+            let charge = gate.charge(lane, byteCount: request.byteCount, at: world.now)
             begin { [unowned world] answer in
                 if let answer { gate.release(charge, with: answer, at: world.now) }
                 finish(answer)
             }
         }
-        guard let lane = gate.obstacle(byteCount: request.byteCount, at: world.now) else { return take() }
-        gate.wait(in: lane, take)
+        if gate.isOpen(lane, at: world.now) { take() } else { gate.wait(in: lane, take) }
     }
 
     /// The same for a survey, whose failure is `nil`, too.

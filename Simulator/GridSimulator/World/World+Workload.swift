@@ -43,7 +43,11 @@ extension World {
             return issueNext(intention, of: client, at: member)
         }
         let byteCount = intention.kind == .read ? 0 : intention.valueByteCount
-        processors.admit(byteCount: byteCount, at: client.number % scenario.planeCount, of: life, in: self) {
+        let request = intention.request(
+            operation: 0, keyBytes: inspector.keys[intention.key].bytes, token: nil, at: member.wall(at: now))
+        processors.admit(
+            request, byteCount: byteCount, at: client.number % scenario.planeCount, of: life, in: self
+        ) {
             [unowned self] in
             issueNext(intention, of: client, at: member)
         }

@@ -615,7 +615,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
     {
         let (kind, key) = (message.kind, PeerRequest.Key(rawValue: message.header.request))
         guard let request = rpc.take(key) else {
-            return rpc.retries.spend(wastedByteCount: reader.remainingByteCount)
+            let peer = links.peer(of: message.link)
+            return rpc.retries.spend(wastedByteCount: reader.remainingByteCount, causedBy: peer)
         }
         var isTaken = false
         defer {

@@ -274,11 +274,7 @@ final class ControlDriver: @unchecked Sendable {
         for handoff in effects.unfinishedHandoffs { observer(.unfinished(handoff)) }
         for seed in effects.lookUps { lookUp(seed) }
         if let ownership = effects.ownership {
-            for plane in planes {
-                plane.loop.submit {
-                    plane.machine?.run { $0.ownershipChanged(to: ownership, at: $1, into: &$2) }
-                }
-            }
+            for plane in planes { plane.loop.submit { plane.follow(ownership) } }
         }
         // This comes after the ownership change, which the data planes must see first.
         wake(effects.wokenOutboxes)

@@ -78,8 +78,10 @@ package final class NodeDriver: Sendable {
         for loop in loops.loops { loop.ration = ClientRation(within: bufferBudget) }
         let byteLimit = RequestGate.byteLimit(
             memoryLimitInBytes: memoryLimit, planeCount: configuration.loopCount)
-        planes = loops.loops.map { [dataPlane = configuration.node.dataPlane] in
-            PlaneDriver(on: $0, dataPlane, byteLimit: byteLimit)
+        planes = loops.loops.map { [node = configuration.node] in
+            let gate = RequestGate(
+                for: node.dataPlane, byteLimit: byteLimit, readsFromPrimary: node.readsFromPrimary)
+            return PlaneDriver(on: $0, behind: gate)
         }
         upkeep = UpkeepDriver(of: replica, planes: planes)
         control = ControlDriver(

@@ -46,11 +46,7 @@ package final class PlaneDriver: @unchecked Sendable {
         func receive(_ answer: consuming CacheAnswer, for ticket: Int) { body(answer) }
     }
 
-    /// `byteLimit` limits the total size of the large requests in flight.
-    init(on loop: EventLoop, _ configuration: DataPlaneConfiguration, byteLimit: Int) {
-        self.loop = loop
-        gate = RequestGate(for: configuration, byteLimit: byteLimit)
-    }
+    init(on loop: EventLoop, behind gate: RequestGate) { (self.loop, self.gate) = (loop, gate) }
 
     /// Starts the data plane; call it on the loop's thread.
     func start(
@@ -83,6 +79,12 @@ package final class PlaneDriver: @unchecked Sendable {
 
     var machine: MachineDriver<DataPlane>? { driver }
 
+    /// Switches to a newly published ownership; call it on the loop's thread.
+    func follow(_ ownership: Ownership) {
+        gate.follow(ownership)
+        driver?.run { $0.ownershipChanged(to: ownership, at: $1, into: &$2) }
+    }
+
     /// Schedules `event` to be applied to the plane on its loop; from any thread.
     func post(_ event: @escaping @Sendable (inout DataPlane, Moment, inout DataPlaneEffects) -> Void) {
         let job: @Sendable () -> Void = { self.driver?.run(event) }
@@ -92,7 +94,7 @@ package final class PlaneDriver: @unchecked Sendable {
 
     /// Executes a request, and calls `completion` on this thread, at once if this node can answer by itself.
     ///
-    /// `part` is the part of the value that a read needs. While too many requests are in flight, this one waits at the `RequestGate`.
+    /// `part` is the part of the value that a read needs. While too many requests are in flight to its destination, this one waits at the `RequestGate`.
     /// It also waits while `admits` refuses the size of its value, which is zero until an owner has told it.
     package func perform(
         _ request: CacheRequest, part: ValuePart = .whole, tracedBy trace: TraceContext? = nil,
@@ -112,10 +114,11 @@ package final class PlaneDriver: @unchecked Sendable {
                 return awaitBuffers { [self] in begin(call) }
             }
             let byteCount = call.request.byteCount + call.size.byteCount
-            if let lane = gate.obstacle(byteCount: byteCount, at: loop.now) {
+            let lane = gate.lane(for: call.request, byteCount: byteCount)
+            guard gate.isOpen(lane, at: loop.now) else {
                 return gate.wait(in: lane, isUrgent: call.isUrgent) { [self] in begin(call) }
             }
-            waiter.charge = gate.charge(byteCount: byteCount, at: loop.now)
+            waiter.charge = gate.charge(lane, byteCount: byteCount, at: loop.now)
         }
         begin(waiter) { plane, id, now, effects in
             plane.begin(
@@ -161,7 +164,7 @@ package final class PlaneDriver: @unchecked Sendable {
             for ticket in tickets { source.receive(.failed(.shuttingDown), for: ticket) }
             return
         }
-        var obstacle: RequestGate.Lane?
+        var obstacle: RequestLane?
         let receiver: any AnswerReceiver = source
         driver.run(mayWait: isGathering) { plane, now, effects in
             feed { request, key, operand, ticket in
@@ -170,9 +173,12 @@ package final class PlaneDriver: @unchecked Sendable {
                     return false
                 }
                 let byteCount = key.count + operand.count + request.size.byteCount
-                obstacle = gate.obstacle(byteCount: byteCount, at: loop.now)
-                guard obstacle == nil else { return false }
-                let charge = gate.charge(byteCount: byteCount, at: loop.now)
+                let lane = gate.lane(for: request, byteCount: byteCount)
+                guard gate.isOpen(lane, at: now.instant) else {
+                    obstacle = lane
+                    return false
+                }
+                let charge = gate.charge(lane, byteCount: byteCount, at: now.instant)
                 let waiter = waiting.insert(
                     Waiter(receiver: receiver, ticket: ticket, isUpdate: request.isUpdate, charge: charge))
                 plane.begin(

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridIdentity
+import GridLink
 import GridReplication
 import GridStore
 import Testing
@@ -147,11 +148,26 @@ struct OverloadTests {
 struct RetryBudgetTests {
     private let start = Instant(nanoseconds: 1_000_000_000_000)
 
-    private func drain(_ budget: inout RetryBudget, afterRequests count: UInt64, at now: Instant) -> Int {
-        (0..<10_000).prefix { _ in
-            defer { if budget.allowsRetry(afterRequests: count, at: now) { budget.spend(retryCount: 1) } }
-            return budget.allowsRetry(afterRequests: count, at: now)
+    private func drain(
+        _ budget: inout RetryBudget, by number: Int = 1, afterRequests count: UInt64, at now: Instant
+    ) -> Int {
+        let member = identity(number).node
+        return (0..<10_000).prefix { _ in
+            let isAllowed = budget.allowsRetry(causedBy: member, afterRequests: count, at: now)
+            if isAllowed { budget.spend(retryCount: 1, causedBy: member) }
+            return isAllowed
         }.count
+    }
+
+    @Test("A slow member leaves retries for the others, and all together get no more per second")
+    func slowMember() {
+        var budget = RetryBudget()
+
+        #expect((1...3).map { drain(&budget, by: $0, afterRequests: 0, at: start) } == [256, 128, 64])
+        let later = (1...100).flatMap { second in
+            (1...3).map { drain(&budget, by: $0, afterRequests: 0, at: start + .seconds(second)) }
+        }
+        #expect(later.reduce(0, +) <= 100 * 100)
     }
 
     @Test("After its reserve it allows a tenth of the requests, and a hundred retries in a second")
@@ -166,9 +182,9 @@ struct RetryBudgetTests {
     @Test("A large answer that nobody has waited for stops retries for a few seconds")
     func waste() {
         var budget = RetryBudget()
-        _ = budget.allowsRetry(afterRequests: 0, at: start)
+        _ = budget.allowsRetry(causedBy: nil, afterRequests: 0, at: start)
 
-        budget.spend(wastedByteCount: 12 << 20)
+        budget.spend(wastedByteCount: 12 << 20, causedBy: identity(1).node)
 
         #expect(drain(&budget, afterRequests: 0, at: start + .seconds(2)) == 0)
         #expect(drain(&budget, afterRequests: 0, at: start + .seconds(3)) == 44)

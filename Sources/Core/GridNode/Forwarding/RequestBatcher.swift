@@ -370,11 +370,15 @@ struct RequestBatcher: ~Copyable {
         -> Bool
     {
         let end = pending.beganAt + configuration.readTimeout
-        guard rpc.mayRetry(at: now) || end <= now.instant || rpc.isStalled(pending.address, at: now) else {
+        let member = pending.ownership.table.members[Int(pending.node)].id
+        guard
+            rpc.mayRetry(causedBy: member, at: now) || end <= now.instant
+                || rpc.isStalled(pending.address, at: now)
+        else {
             timetable.add((key, .hedge), at: min(now.instant + configuration.probeDelay / 2, end))
             return false
         }
-        rpc.retries.spend(retryCount: pending.batch.items.count(where: \.task.isOwnerRead))
+        rpc.retries.spend(retryCount: pending.batch.items.count(where: \.task.isOwnerRead), causedBy: member)
         return true
     }
 

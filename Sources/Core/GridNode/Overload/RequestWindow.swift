@@ -1,10 +1,10 @@
 import GridDeterminism
 
-/// Limits what a data plane has in flight to what its slowest peer answers well within the timeouts.
+/// Limits what a data plane has in flight to one destination to what that answers well within the timeouts.
 ///
-/// While the limit is reached, it grows as long as all recent answers are *prompt*, taking at most 30% of the timeout. A *late*
-/// answer, above 40%, halves it. A request without an answer stops counting after at most 80% of the timeout, and its timeout
-/// halves the limit only if no other answer has been prompt meanwhile. So a silent peer does not hold up the requests for others.
+/// While the limit is reached, it grows as long as all recent answers are prompt, and a late answer halves it; see `Pace`. A request
+/// without an answer stops counting after at most 80% of the timeout, and its timeout halves the limit only if no other answer has
+/// been prompt meanwhile. So the requests for a silent member go on to the owners that replace it.
 ///
 /// Source: Jacobson, "Congestion Avoidance and Control" (SIGCOMM 1988), with delay as the signal as in Brakmo and Peterson, "TCP Vegas"
 /// (1995).
@@ -22,10 +22,21 @@ struct RequestWindow {
         var cost = 0
     }
 
+    /// How long an answer has taken beyond the base delay, as a share of the rest of the timeout.
+    private enum Pace: Comparable {
+        /// Up to 10%.
+        case fast
+        /// Up to 30%.
+        case prompt
+        /// Up to 40%; the limit neither grows nor shrinks.
+        case slow
+        case late
+    }
+
     /// The slowest of the recent answers; all times are in nanoseconds.
     private struct Delay {
         let timeout: UInt64
-        private(set) var longest: UInt64 = 0
+        private var longest: UInt64 = 0
         private var expiresAt: UInt64 = 0
         /// The part of the delay that a smaller limit does not remove, such as that of a slow network.
         var base: UInt64 = 0 { didSet { tenth = (timeout - base) / 10 } }
@@ -33,8 +44,14 @@ struct RequestWindow {
 
         init(timeout: UInt64) { (self.timeout, tenth) = (timeout, timeout / 10) }
 
-        /// Whether `time` exceeds the base delay by more than `tenths` tenths of the rest of the timeout.
-        func exceeds(_ time: UInt64, tenths: UInt64) -> Bool { time > base &+ tenth &* tenths }
+        var slowestPace: Pace { pace(of: longest) }
+
+        @inline(__always)
+        func pace(of time: UInt64) -> Pace {
+            if time <= base &+ tenth { return .fast }
+            if time <= base &+ tenth &* 3 { return .prompt }
+            return time <= base &+ tenth &* 4 ? .slow : .late
+        }
 
         mutating func note(_ time: UInt64, at now: UInt64) {
             guard time >= longest || now > expiresAt else { return }
@@ -87,35 +104,43 @@ struct RequestWindow {
         }
         let time = now.nanoseconds &- beganAt.nanoseconds
         if outcome != .timedOut { delay.note(time, at: now.nanoseconds) }
-        guard !delay.exceeds(time, tenths: 3) else {
-            if delay.exceeds(time, tenths: 4) {
-                shrink(after: outcome, cost: cost, beganAt: beganAt, at: now)
-            }
-            return
-        }
+        let pace = delay.pace(of: time)
+        if pace == .late { shrink(after: outcome, cost: cost, beganAt: beganAt, at: now) }
+        guard pace <= .prompt else { return }
         promptAt = now
-        guard beganAt <= reachedAt, outcome == .answered, !delay.exceeds(delay.longest, tenths: 3) else {
-            return
-        }
-        // Growth shows in the answers only a round trip later, so it slows down as they get slower.
-        // The fast answers of other peers then do not count, or the limit would outgrow the slow one before that shows.
-        let weight = delay.exceeds(time, tenths: 1) ? 1 : delay.exceeds(delay.longest, tenths: 1) ? 0 : 4
+        let wasLimitReached = beganAt <= reachedAt
+        if wasLimitReached, outcome == .answered { grow(after: pace, cost: cost) }
+    }
+
+    /// Growth shows in the answers only a round trip later, so it slows down as they get slower.
+    private mutating func grow(after pace: Pace, cost: Int) {
+        let weight =
+            switch (pace, delay.slowestPace) {
+            case (.fast, .fast): 4
+            case (.prompt, .fast), (.prompt, .prompt): 1
+            // A fast answer among slower ones, such as that of a hedge, says nothing about the queue that those wait in.
+            case (.fast, .prompt): 0
+            case (.slow, _), (.late, _), (_, .slow), (_, .late): 0
+            }
         let quarterCount = remainder + (cost + 1) / 2 * weight
         (limit, remainder) = (min(limit + quarterCount / 4, bounds.upperBound), quarterCount % 4)
     }
 
     @inline(never)
     private mutating func shrink(after outcome: Outcome, cost: Int, beganAt: Instant, at now: Instant) {
-        // Requests that began before the last halving say nothing about the present limit.
-        if beganAt >= shrunkAt, outcome != .timedOut || promptAt < beganAt {
-            if limit == bounds.lowerBound, outcome == .answered {
+        let beganUnderPresentLimit = beganAt >= shrunkAt
+        let isLoneTimeout = outcome == .timedOut && promptAt >= beganAt
+        if beganUnderPresentLimit, !isLoneTimeout {
+            let isSlowAtAnyLoad = limit == bounds.lowerBound && outcome == .answered
+            if isSlowAtAnyLoad {
                 delay.base = min(now.nanoseconds - beganAt.nanoseconds, delay.timeout / 10 * 8)
             }
             // If the late request no longer counts, neither do those that began with it, so assume that the window was full.
-            let usage = beganAt < previous.beganAt ? limit : min(current.cost + previous.cost + cost, limit)
+            let isCounted = beganAt >= previous.beganAt
+            let usage = isCounted ? min(current.cost + previous.cost + cost, limit) : limit
             (limit, shrunkAt) = (usage / 2, now)
         }
-        // Each postponed request lowers the limit by its cost, which leaves no more than the peers have actually served.
+        // Each postponed request lowers the limit by its cost, which leaves no more than the peer has actually served.
         limit = max(outcome == .postponed ? limit - cost : limit, bounds.lowerBound)
     }
 

@@ -130,9 +130,9 @@ struct PeerRPC: ~Copyable {
         effects.completed.append(CompletedOperation(operation: operation, answer: answer))
     }
 
-    /// Whether the ``RetryBudget`` allows a hedge or a retry.
-    mutating func mayRetry(at now: Moment) -> Bool {
-        retries.allowsRetry(afterRequests: statistics.remoteOperationCount, at: now.instant)
+    /// Whether the ``RetryBudget`` allows a hedge or a retry of a request that `member` has not served.
+    mutating func mayRetry(causedBy member: NodeID?, at now: Moment) -> Bool {
+        retries.allowsRetry(causedBy: member, afterRequests: statistics.remoteOperationCount, at: now.instant)
     }
 
     /// Hands what was written to the connections.

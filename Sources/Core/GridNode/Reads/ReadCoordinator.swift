@@ -369,10 +369,14 @@ struct ReadCoordinator: ~Copyable {
         else { return }
         let addresses = awaited.map { ownership.addresses[Int($0)] }
         for address in addresses { rpc.probe(address, at: now) }
-        guard rpc.mayRetry(at: now) || addresses.contains(where: { rpc.isStalled($0, at: now) }) else {
+        let member = ownership.nodes(awaited).first
+        guard
+            rpc.mayRetry(causedBy: member, at: now)
+                || addresses.contains(where: { rpc.isStalled($0, at: now) })
+        else {
             return timetable.add((key, .hedge), at: now.instant + configuration.probeDelay / 2)
         }
-        rpc.retries.spend(retryCount: 1)
+        rpc.retries.spend(retryCount: 1, causedBy: member)
         advance(key, over: &rpc, at: now) { $0.hedge() }
     }
 

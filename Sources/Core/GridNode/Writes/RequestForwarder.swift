@@ -258,8 +258,8 @@ struct RequestForwarder: ~Copyable {
             if age >= configuration.writeTimeout / 2 { forwarded.options.insists = true }
         }
         guard !mayGoOn else {
-            let isCovered = rpc.mayRetry(at: now)
-            if isCovered { rpc.retries.spend(retryCount: 1) }
+            let isCovered = rpc.mayRetry(causedBy: forwarded.history.target, at: now)
+            if isCovered { rpc.retries.spend(retryCount: 1, causedBy: forwarded.history.target) }
             return pause(forwarded, atLeast: isCovered ? .zero : configuration.probeDelay / 2, at: now)
         }
         let isDoubtUnknown =
