@@ -66,6 +66,8 @@ enum FrameAccount {
         case DataKind.replicaQueryResponse: "inquiry reply"
         case DataKind.forwardedRequest: "request to primary"
         case DataKind.forwardedAnswer: "reply from primary"
+        case DataKind.slotClaim: "slot claim"
+        case DataKind.slotClaimAnswer: "slot claim reply"
         case DataKind.flush: "flush"
         case DataKind.flushAnswer: "flush reply"
         case DataKind.barrier: "barrier"

@@ -80,6 +80,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Parts of transactions with several slots, locking and reading in one request, steps that read a part of a string, and
     /// trials of several operations on a collection.
     package static let jointTransactions = Capabilities(rawValue: 4_294_967_296)
+    /// Claims, by which a primary confirms many slots at once.
+    package static let slotClaims = Capabilities(rawValue: 8_589_934_592)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -88,6 +90,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
         .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
-        .watchDeadlines, .messageBatches, .jointTransactions,
+        .watchDeadlines, .messageBatches, .jointTransactions, .slotClaims,
     ]
 }

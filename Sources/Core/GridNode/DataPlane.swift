@@ -39,6 +39,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private var changes: ChangeQueries
     private var barrier: VisibilityBarrier
     private var removals: RemovalHorizon
+    private var confirmation: SlotConfirmation
     private var copyLeases: CopyLeases
     private var traces = RequestTraces()
     private var ownership = Ownership.none
@@ -67,6 +68,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         changes = ChangeQueries(replica: replica, configuration: configuration)
         barrier = VisibilityBarrier(replica: replica, configuration: configuration)
         removals = RemovalHorizon(replica: replica, configuration: configuration)
+        confirmation = SlotConfirmation(replica: replica, configuration: configuration)
         copyLeases = CopyLeases(replica: replica, writeTimeout: configuration.writeTimeout)
         sender = ReplicationSender(replica: replica, configuration: configuration)
         receiver = ReplicationReceiver(replica: replica, configuration: configuration)
@@ -95,6 +97,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             next = min(
                 min(next, min(copyLeases.nextDeadline, receiver.nextDeadline)),
                 min(removals.nextDeadline, rpc.links.answersAreDueAt))
+            next = min(next, confirmation.nextDeadline)
             if polls.count > 0 { next = min(next, polls.nextDeadline) }
             return next == .distantFuture ? nil : next
         }
@@ -164,6 +167,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         changes.reachedDeadline(&barrier, over: &rpc, at: now)
         removals.reachedDeadline(over: &rpc, at: now)
         removals.claim(at: now)
+        confirmation.reachedDeadline(over: &rpc, at: now)
+        confirmation.claim(at: now)
         copyLeases.reachedDeadline(over: &rpc, at: now)
         receiver.reachedDeadline(over: &rpc, at: now)
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
@@ -260,6 +265,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
         sender.ownershipChanged(to: ownership)
         fenceExchange.ownershipChanged(at: now)
+        confirmation.claim(at: now)
         replica.sendInvalidations(waking: &rpc.effects.wokenOutboxes)
         rpc.flush()
     }
@@ -571,6 +577,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             try writes.serveForwardedRequest(
                 message, &reader, tracedBy: trace, unless: overload, over: &rpc, at: now)
         case DataKind.replicaQuery: try writes.serveReplicaQuery(message, &reader, over: &rpc, at: now)
+        case DataKind.slotClaim: try confirmation.serve(message, &reader, over: &rpc, at: now)
         case DataKind.flush: try fences.serve(message, &reader, over: &rpc, at: now)
         case DataKind.invalidation:
             try invalidations.serve(message, &reader, over: &rpc, at: now)
@@ -604,6 +611,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
         replica.sendInvalidations(waking: &rpc.effects.wokenOutboxes)
         removals.claim(at: now)
+        confirmation.claim(at: now)
         resumeDegradedReads(at: now)
     }
 
@@ -645,6 +653,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             boundedReads.receive(try reader.readWatermark(), to: key, over: &rpc, at: now)
         case .removalHorizon where kind == DataKind.watermarkAnswer:
             removals.receive(try reader.readWatermark(), to: key)
+        case .slotClaim where kind == DataKind.slotClaimAnswer: try confirmation.receive(&reader, to: key)
         case .flush(let flush, let node) where kind == DataKind.flushAnswer:
             fences.receive(try reader.readFlushAnswer(), from: node, for: flush, over: &rpc, at: now)
         case .invalidation(let invalidation, let node) where kind == DataKind.invalidationAnswer:
@@ -682,7 +691,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .comparison(let outbox) where kind == DataKind.discardAnswer:
             sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .requestBatch, .read, .boundedRead, .watermark, .flush, .barrier, .clusterQuery, .batch,
-            .indirectBatch, .sharedPoll, .messages, .indirectMessages,
+            .indirectBatch, .sharedPoll, .messages, .indirectMessages, .slotClaim,
             .comparison, .invalidation, .fences, .changes, .removalHorizon, .visibility, .invalidations:
             return
         }
@@ -704,6 +713,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             boundedReads.receive(nil, from: node, for: read, over: &rpc, at: now)
         case .watermark: boundedReads.receive(nil, to: key, over: &rpc, at: now)
         case .removalHorizon: removals.receive(nil, to: key)
+        case .slotClaim: confirmation.fail(over: &rpc)
         case .write(let question):
             writes.fail(question, wasSent: wasSent, over: &rpc, at: now)
         case .flush(let flush, let node):
@@ -756,6 +766,7 @@ extension PeerRequest {
         case watermark
         /// A request for a member's watermark, on behalf of the ``RemovalHorizon``.
         case removalHorizon
+        case slotClaim
         case write(WriteCoordinator.Question)
         case flush(FlushCoordinator.Key, node: UInt16)
         case invalidation(InvalidationCoordinator.Key, node: UInt16)

@@ -188,10 +188,13 @@ struct AntiEntropyTests {
         let cluster = PlaneCluster(2, isSynced: false)
         cluster.plant("v", bytes("key"), at: 0, age: .seconds(60))
         cluster.settle(0)
+        // The claims for unconfirmed slots are over by then.
+        cluster.wire.advance(by: .seconds(3))
+        let before = messageCount(cluster)
 
         cluster.check(from: 0, to: 1)
 
-        #expect(messageCount(cluster) == 2)
+        #expect(messageCount(cluster) - before == 2)
         #expect(cluster.held(bytes("key"), at: 1) == nil)
     }
 }

@@ -70,6 +70,8 @@ struct StallTests {
         "An edit times out while the other owner is slow to answer, however short the pause was",
         arguments: [400, 10_000], [0, 25])
     func slowOwner(milliseconds: Int, secondsLater: Int) {
+        // The other owner has yet to deliver its change, so no slot is confirmed meanwhile.
+        _ = cluster.replicas[1].ownership.outboxes[0]?.enqueue(key.span, in: KeySlot(of: key.span))
         stall(for: .milliseconds(milliseconds))
         cluster.wire.advance(by: .seconds(secondsLater))
 

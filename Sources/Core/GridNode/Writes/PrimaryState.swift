@@ -9,7 +9,7 @@ import Synchronization
 ///
 /// A placement makes a node the primary of a slot, but other members may still use the previous placement, and their writes may
 /// still be in transit. So a slot whose owners have changed is *unconfirmed*. Each change in it begins with a ``ReplicaQuery``,
-/// until one of those confirms the slot.
+/// until one of those, or the ``SlotConfirmation``, confirms the slot.
 ///
 /// A writer checks this state under the shard lock, and the respondent of a replica query checks it before it takes that lock. So
 /// a response that no longer claims the slot includes every write that the respondent made as its primary.
@@ -28,6 +28,9 @@ final class PrimaryState: Sendable {
 
     private let resigned = Atomic(false)
     private let isShared = Atomic(false)
+    private let hasNewDoubts = Atomic(false)
+    /// Whether a data plane runs the ``SlotConfirmation``.
+    private let isReviewed = Atomic(false)
     private let holdEnd = Atomic<UInt64>(0)
 
     /// Whether this node may execute changes under `ownership`, which it may until that is replaced or the node resigns.
@@ -47,6 +50,7 @@ final class PrimaryState: Sendable {
             guard !hasResigned else { return }
             isShared.store(new.table.members.count > 1, ordering: .releasing)
             guard new.table.members.count > 1 else { return confirmed.formUnion(SlotSet(new.primarySlots)) }
+            hasNewDoubts.store(true, ordering: .releasing)
             guard confirmed.count > 0 else { return }
             let formerIndexes = new.table.indexes(in: old.table)
             let kept = new.primarySlots.filter { slot in
@@ -72,6 +76,7 @@ final class PrimaryState: Sendable {
         state.withLock { state in
             state.doubtedAt = max(state.doubtedAt, stamp)
             if let slot { confirmed.remove(slot) } else { confirmed.subtract(.all) }
+            hasNewDoubts.store(true, ordering: .releasing)
         }
     }
 
@@ -82,6 +87,23 @@ final class PrimaryState: Sendable {
             confirmed.subtract(.all)
         }
     }
+
+    // MARK: Reviews
+
+    /// Whether the caller has to run the ``SlotConfirmation`` from now on, until it calls ``endReview()``.
+    @inline(__always)
+    func beginReview() -> Bool {
+        guard hasNewDoubts.load(ordering: .relaxed), !isReviewed.exchange(true, ordering: .acquiring) else {
+            return false
+        }
+        _ = takeNewDoubts()
+        return true
+    }
+
+    /// Whether a slot may have become unconfirmed since the last call.
+    func takeNewDoubts() -> Bool { hasNewDoubts.exchange(false, ordering: .acquiring) }
+
+    func endReview() { isReviewed.store(false, ordering: .releasing) }
 
     // MARK: Flushes
 

@@ -121,13 +121,10 @@ extension ReplicaQueryResponse {
                 asker.flatMap(ownership.outbox).map {
                     Watermarks(replica: replica).watermark(for: $0, at: wall)
                 } ?? Watermark.none
-            if replica.slots.state(of: slot) == .draining || locks.mayHoldAny(in: slot, at: now.instant)
-                || vetoes.hasVeto(in: slot)
-            {
-                queryResponse.leftovers = .inThisSlot
-            } else if replica.slots.isDrainingAny || !locks.isEmpty || vetoes.mayHaveAny {
-                queryResponse.leftovers = .elsewhere
-            }
+            let leftovers = SlotLeftovers(replica: replica)
+            queryResponse.leftovers =
+                leftovers.exist(in: slot, at: now.instant)
+                ? .inThisSlot : leftovers.mayExist ? .elsewhere : .nowhere
         }
         let marks = replica.historyCheck.marks
         let held = replica.store.metadata(forKey: queryRequest.key.span, in: slot)

@@ -3,7 +3,7 @@ import GridPlacement
 import GridReplication
 import GridVersioning
 
-/// What the respondents of one replica query say about this node's claim to be the primary of a slot.
+/// What the respondents of one replica query, or of a ``SlotConfirmation``, say about this node's claim to be the primary.
 ///
 /// The slot is confirmed when every respondent has this node's placement, has delivered its writes up to the time when the last
 /// of them adopted that placement, and holds no key lock in the slot, and no entries of it unless it is an owner. No member may
@@ -47,8 +47,12 @@ struct TakeoverTally: Sendable {
             hasLegacyRespondent = true
             return
         }
-        if watermark.placement != ownership.table.fingerprint { isPlacedAlike = false }
         if queryResponse.leftovers.rawValue > leftovers.rawValue { leftovers = queryResponse.leftovers }
+        add(watermark)
+    }
+
+    mutating func add(_ watermark: Watermark) {
+        if watermark.placement != ownership.table.fingerprint { isPlacedAlike = false }
         placedAt = max(placedAt, watermark.placedAt)
         delivered = min(delivered, watermark.delivered)
     }
@@ -57,7 +61,7 @@ struct TakeoverTally: Sendable {
     ///
     /// - Precondition: all respondents have answered.
     func confirm(_ slots: [KeySlot], at replica: Replica) {
-        guard dispute == nil, isPlacedAlike, placedAt <= delivered, leftovers != .inThisSlot,
+        guard isAgreed, leftovers != .inThisSlot,
             !hasLegacyRespondent || slots.allSatisfy(replica.isSynced)
         else { return }
         // A pipeline begins many queries at once, and only the first of them should iterate over all slots.
@@ -69,4 +73,16 @@ struct TakeoverTally: Sendable {
             SlotSet(isForAll ? ownership.primarySlots : slots.filter(ownership.isPrimary)), by: ownership,
             delivered: delivered)
     }
+
+    /// Confirms primary slots in which no other member has leftovers, if the watermarks allow it.
+    ///
+    /// - Precondition: all members that can hold entries have answered.
+    func confirm(free slots: SlotSet, at replica: Replica) {
+        guard isAgreed else { return }
+        let vetoes = Vetoes(replica: replica)
+        let unvetoed = vetoes.mayHaveAny ? SlotSet(slots.sorted.filter { !vetoes.hasVeto(in: $0) }) : slots
+        replica.primaryState.confirm(unvetoed, by: ownership, delivered: delivered)
+    }
+
+    private var isAgreed: Bool { dispute == nil && isPlacedAlike && placedAt <= delivered }
 }

@@ -191,6 +191,10 @@ package enum DataKind {
     package static let messages: UInt8 = 98
     /// The answer to that: a ``MessageReceipt``.
     package static let messageReceipt: UInt8 = 99
+    /// The set of slots that the sender wants to confirm as their primary.
+    package static let slotClaim: UInt8 = 100
+    /// The answer to that: a ``Watermark``, and the set of those slots in which the member has key locks, vetoes or stray entries.
+    package static let slotClaimAnswer: UInt8 = 101
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
@@ -201,7 +205,7 @@ package enum DataKind {
             && kind != keyInvalidations && kind != replicateIndirectly && kind != trace
             || kind == recallAnswer
             || kind == drainAnswer || kind == sharedPollAnswer || kind == readPostponed
-            || kind == messageReceipt
+            || kind == messageReceipt || kind == slotClaimAnswer
     }
 }
 
