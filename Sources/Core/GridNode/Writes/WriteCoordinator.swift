@@ -506,9 +506,7 @@ struct WriteCoordinator: ~Copyable {
         )
         where !outbox.canCarry(byteCount: forwarded.operation.byteCount) {
             // The full outbox of an unreachable or silent owner does not count, because waiting would not drain it.
-            if !rpc.isUnreachable(outbox.address, at: now), !rpc.isSilent(outbox.address, at: now) {
-                return false
-            }
+            if rpc.mayAnswer(outbox.address, at: now) { return false }
         }
         return true
     }
