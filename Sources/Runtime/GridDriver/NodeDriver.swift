@@ -35,7 +35,6 @@ package final class NodeDriver: Sendable {
     let controlLoop = EventLoop(name: "grid-control", runsPromptly: true)
     let upkeep: UpkeepDriver
     private let control: ControlDriver
-    private let channels = ChannelFeed()
     private let snapshotWorkers: EventLoopGroup?
     private let life = Locked(Life.idle)
     private let turn = Atomic<UInt>(0)
@@ -68,10 +67,7 @@ package final class NodeDriver: Sendable {
             clock: HybridLogicalClock(maximumOffset: configuration.maximumClockOffset),
             nearCache: configuration.node.nearCache,
             readsFromPrimary: configuration.node.readsFromPrimary)
-        replica.inbox.add(
-            MessageInbox.Observer(
-                hasSubscribers: { [channels] in channels.hasSubscribers },
-                deliver: { [channels] in channels.pass($0) }))
+        replica.inbox.filter(by: DuplicateFilter().admits)
         loops = EventLoopGroup(count: configuration.loopCount, name: "grid")
         let memoryLimit = replica.store.memoryLimitInBytes
         bufferBudget = BufferBudget(memoryLimitInBytes: memoryLimit)
@@ -261,7 +257,7 @@ package final class NodeDriver: Sendable {
     }
 
     /// Registers `observer` for all future channel messages from any member.
-    package func observeChannels(_ observer: MessageInbox.Observer) { channels.add(observer) }
+    package func observeChannels(_ observer: MessageInbox.Observer) { replica.inbox.add(observer) }
 
     /// Delivers a message to the observers on all members, at most once and after the writes that preceded it.
     package func publish(_ message: ChannelMessage) { _ = publish(message, for: .everybody, isPaced: false) }

@@ -28,14 +28,29 @@ package final class MessageInbox: Sendable {
         init(stream: UInt64) { self.stream = stream }
     }
 
+    private struct Delivery: Sendable {
+        var observers: [Observer] = []
+        var isWanted: @Sendable (ChannelMessage) -> Bool = { _ in true }
+
+        func deliver(_ numbered: NumberedMessage) {
+            guard isWanted(numbered.message) else { return }
+            for observer in observers { observer.deliver(numbered) }
+        }
+    }
+
     /// Beyond so many processes, the one that has been quiet for longest is forgotten.
     private static let maximumPublisherCount = 4_096
 
-    private let observers = Locked<[Observer]>([])
+    private let delivery = Locked(Delivery())
     /// The one that has delivered last is at the end.
     private let publishers = Locked<[Publisher]>([])
 
-    package func add(_ observer: Observer) { observers.withLock { $0.append(observer) } }
+    package func add(_ observer: Observer) { delivery.withLock { $0.observers.append(observer) } }
+
+    /// Drops the messages that `isWanted` rejects; it is asked once for each, on any thread.
+    package func filter(by isWanted: @escaping @Sendable (ChannelMessage) -> Bool) {
+        delivery.withLock { $0.isWanted = isWanted }
+    }
 
     /// Whether the messages for this node up to `position` have been delivered.
     package func hasDelivered(through position: MessagePosition) -> Bool {
@@ -43,17 +58,17 @@ package final class MessageInbox: Sendable {
         return position.number <= publisher?.deliveredNumber.withLock { $0 } ?? 0
     }
 
-    var hasSubscribers: Bool { observers.withLock { $0 }.contains { $0.hasSubscribers() } }
+    var hasSubscribers: Bool { delivery.withLock { $0.observers }.contains { $0.hasSubscribers() } }
 
     /// Delivers those of the messages, which are in ascending order, that are new.
     func deliver(_ messages: [NumberedMessage], of stream: UInt64) {
         guard !messages.isEmpty else { return }
-        let observers = observers.withLock { $0 }
+        let delivery = delivery.withLock { $0 }
         publisher(of: stream).deliveredNumber.withLock { delivered in
             for message in messages
             where message.number > delivered || PlantedDefect.repeatedMessage.isPlanted {
                 delivered = message.number
-                for observer in observers { observer.deliver(message) }
+                delivery.deliver(message)
             }
         }
     }
@@ -61,7 +76,7 @@ package final class MessageInbox: Sendable {
     /// Delivers the message of an earlier release, which sends nothing twice.
     func deliver(unnumbered message: ChannelMessage) {
         let numbered = NumberedMessage(number: 0, reportNumber: NumberedMessage.anyReport, message: message)
-        for observer in observers.withLock({ $0 }) { observer.deliver(numbered) }
+        delivery.withLock { $0 }.deliver(numbered)
     }
 
     private func publisher(of stream: UInt64) -> Publisher {

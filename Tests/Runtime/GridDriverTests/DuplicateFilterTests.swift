@@ -1,30 +1,31 @@
 import GridCollections
-import GridNode
 import GridReplication
 import Testing
 
 @testable import GridDriver
+@testable import GridNode
 
 @Suite("Messages of other members")
-struct ChannelFeedTests {
-    private func message(identity: UInt64?) -> NumberedMessage {
-        NumberedMessage(
-            number: 1, reportNumber: 1,
-            message: ChannelMessage(channel: [1], content: [2], identity: identity))
+struct DuplicateFilterTests {
+    private let inbox = MessageInbox()
+
+    init() { inbox.filter(by: DuplicateFilter().admits) }
+
+    private func message(identity: UInt64?) -> ChannelMessage {
+        ChannelMessage(channel: [1], content: [2], identity: identity)
     }
 
     @Test("The thousandth message reaches the observer at the same stack depth as the first")
     func constantDepth() {
-        let feed = ChannelFeed()
         let addresses = Locked<[Int]>([])
-        feed.add(
+        inbox.add(
             MessageInbox.Observer { _ in
                 var marker = 0
                 let address = withUnsafeMutablePointer(to: &marker) { Int(bitPattern: $0) }
                 addresses.withLock { $0.append(address) }
             })
 
-        for _ in 0..<1_000 { feed.pass(message(identity: nil)) }
+        for _ in 0..<1_000 { inbox.deliver(unnumbered: message(identity: nil)) }
 
         let seen = addresses.withLock { $0 }
         #expect(seen.count == 1_000)
@@ -33,11 +34,13 @@ struct ChannelFeedTests {
 
     @Test("Of messages with one identity only the first is passed on, and all that have none")
     func repetitions() {
-        let feed = ChannelFeed()
         let seen = Locked<[UInt64?]>([])
-        feed.add(MessageInbox.Observer { numbered in seen.withLock { $0.append(numbered.message.identity) } })
+        inbox.add(
+            MessageInbox.Observer { numbered in seen.withLock { $0.append(numbered.message.identity) } })
 
-        for identity: UInt64? in [1, nil, 2, 1, nil, 2] { feed.pass(message(identity: identity)) }
+        for identity: UInt64? in [1, nil, 2, 1, nil, 2] {
+            inbox.deliver(unnumbered: message(identity: identity))
+        }
 
         #expect(seen.withLock { $0 } == [1, nil, 2, nil])
     }
