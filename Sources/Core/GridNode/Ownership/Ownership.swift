@@ -1,4 +1,5 @@
 private import GridCollections
+package import GridDeterminism
 package import GridIdentity
 package import GridPlacement
 package import GridReplication
@@ -28,6 +29,8 @@ package final class Ownership: Sendable {
     package let localSlots: SlotSet
     /// When this node adopted the placement, on its hybrid clock.
     package let placedAt: HybridTimestamp
+    /// The same on the monotonic clock, for measuring the time since.
+    let placedInstant: Instant
     /// How many members that can own slots this node has seen vanish without a graceful leave.
     package let crashCount: Int
     /// Whether the next ownership is about to be published, so that no request may be decided under this one any more.
@@ -45,7 +48,8 @@ package final class Ownership: Sendable {
     /// - Complexity: O(slots).
     package init(
         table: PlacementTable, localIndex: UInt16?, addresses: [NodeAddress], outboxes: [Outbox?],
-        former: PlacementTable = .empty, placedAt: HybridTimestamp = .zero, ordering: PlacementTable? = nil,
+        former: PlacementTable = .empty, placedAt: HybridTimestamp = .zero, placedInstant: Instant = .zero,
+        ordering: PlacementTable? = nil,
         capabilities: [Capabilities]? = nil, formerProximity: Proximity? = nil, crashCount: Int = 0,
         keepingCopiesOf kept: Ownership? = nil
     ) {
@@ -65,7 +69,7 @@ package final class Ownership: Sendable {
         proximity = Proximity(
             members: table.members, addresses: addresses, localIndex: localIndex, former: formerProximity)
         self.former = (former, former.indexes(in: table))
-        self.placedAt = placedAt
+        (self.placedAt, self.placedInstant) = (placedAt, placedInstant)
         self.crashCount = crashCount
         localSlots = localIndex.map(table.slots(ownedBy:)) ?? SlotSet()
     }

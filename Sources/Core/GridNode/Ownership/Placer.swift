@@ -87,7 +87,8 @@ struct Placer: Sendable {
         func ownership(keeping kept: Ownership?) -> Ownership {
             Ownership(
                 table: table, localIndex: localIndex, addresses: live.map(\.address), outboxes: boxes,
-                former: old.table, placedAt: kept?.placedAt ?? stamp, ordering: ordering,
+                former: old.table, placedAt: kept?.placedAt ?? stamp,
+                placedInstant: kept?.placedInstant ?? now.instant, ordering: ordering,
                 capabilities: live.map(\.capabilities), formerProximity: old.proximity,
                 crashCount: crashCount,
                 keepingCopiesOf: kept)

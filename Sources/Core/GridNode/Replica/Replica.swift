@@ -228,8 +228,8 @@ package final class Replica: Sendable {
     package var hasPlacedAllMembers: Bool { ownership.localIndex != nil && !isPlacementDue }
 
     /// Whether this node has lately stalled or changed its placement, so that peers may not have waited for it.
-    package func wasOutOfTouch(within time: Duration, before wall: WallTime) -> Bool {
-        stalls.hasEnded(within: time, before: wall) || wall < ownership.placedAt.wall + time
+    package func wasOutOfTouch(within time: Duration, before now: Moment) -> Bool {
+        stalls.hasEnded(within: time, before: now.wall) || now.instant < ownership.placedInstant + time
     }
 
     /// Whether a member has joined or gone since the published ownership was computed.

@@ -6,6 +6,7 @@ import GridIdentity
 import GridNode
 import GridPlacement
 import GridReplication
+import GridRuntime
 
 /// Counts the subscribers of a message, and publishes it to the members that have any; thread-safe.
 ///
@@ -73,7 +74,8 @@ final class MessageRouter: Sendable {
     ) -> Recipients? {
         let ownership = replica.ownership
         guard member != nil || replica.hasPlacedAllMembers else { return .everybody }
-        let isInDoubt = replica.wasOutOfTouch(within: Self.doubtTime, before: replica.wall)
+        let now = Moment(instant: SystemClock().monotonic, wall: replica.wall)
+        let isInDoubt = replica.wasOutOfTouch(within: Self.doubtTime, before: now)
         let unknown = (isInDoubt ? ownership.peers : unreported(under: ownership, &state))
             .filter { member == nil || $0 == member }
         let peers =
