@@ -31,20 +31,10 @@ struct MessageReceiver {
                 counted: counted.map { MessagePosition(stream: replica.publications.stream, number: $0) })
             return Self.answer(request, on: link, with: receipt, over: &rpc, at: now)
         }
-        let batch = [UInt8](copying: try reader.readBytes(reader.remainingByteCount))
-        // Only the source itself is helped, so nothing is passed on twice.
-        if rpc.links.peer(of: link) == source, let address = replica.ownership.outbox(of: target)?.address,
-            !rpc.isSilent(address, at: now)
-        {
-            let purpose = PeerRequest.Purpose.indirectMessages(link, request: request)
-            let passed = rpc.ask(address, kind: DataKind.messages, purpose: purpose, at: now) {
-                $0.write(source)
-                $0.write(target)
-                $0.writeBytes(batch.span)
-            }
-            if let passed { return rpc.set(.request(passed), at: now.instant + configuration.batchTimeout) }
-        }
-        Self.answer(request, on: link, with: .unreachable, over: &rpc, at: now)
+        let isPassedOn = try Intermediary(replica: replica, timeout: configuration.batchTimeout).passOn(
+            message, &reader, from: source, to: target, for: .indirectMessages(link, request: request),
+            over: &rpc, at: now)
+        if !isPassedOn { Self.answer(request, on: link, with: .unreachable, over: &rpc, at: now) }
     }
 
     /// Tells the sender of a batch what has become of it, here or at the member that it was passed on to.

@@ -8,7 +8,7 @@ import GridWire
 /// The messages and reports that one member has yet to confirm, and the route that they take.
 ///
 /// One batch is in flight at a time, and a retry begins with the same message, so a change of the route cannot reorder them. While
-/// the member does not answer directly, batches go through another member, as those of replication do (``Detour``).
+/// the member does not answer directly, batches go through an ``Intermediary``.
 struct MessageStream: Sendable {
     private struct Entry: Sendable {
         let numbered: NumberedMessage
@@ -175,16 +175,11 @@ struct MessageStream: Sendable {
         if isPossible, !prefersDetour || rpc.links.isConnected(to: address) { return address }
         // The probe makes a new connection, and ends the detour when it is answered.
         rpc.probe(address, at: now)
-        let others = ownership.outboxes.compactMap { $0 === outbox ? nil : $0 }
-        for offset in others.indices {
-            let other = others[(attempt + offset) % others.count]
-            if rpc.mayAnswer(other.address, at: now),
-                rpc.member(behind: other, in: ownership, supports: .messageBatches)
-            {
-                return other.address
-            }
+        let intermediary = Intermediary.choose(for: outbox, attempt: attempt, in: ownership) {
+            rpc.mayAnswer($0.address, at: now)
+                && rpc.member(behind: $0, in: ownership, supports: .messageBatches)
         }
-        return isPossible ? address : nil
+        return intermediary ?? (isPossible ? address : nil)
     }
 
     /// Sends to a member of an earlier release, which confirms nothing.

@@ -256,24 +256,13 @@ struct ReplicationReceiver: ~Copyable {
         guard target != rpc.links.local.node else {
             return try serveBatch(message, &reader, from: source, over: &rpc, at: now)
         }
-        let batch = [UInt8](copying: try reader.readBytes(reader.remainingByteCount))
         let (link, asked) = (message.link, message.header.request)
-        // Only the source itself is helped, so nothing is passed on twice.
-        if message.isClockAcceptable, !isOverdue(message, at: now), rpc.links.peer(of: link) == source,
-            let outbox = replica.ownership.outbox(of: target)
+        if message.isClockAcceptable, !isOverdue(message, at: now),
+            try Intermediary(replica: replica, timeout: configuration.batchTimeout).passOn(
+                message, &reader, from: source, to: target, for: .indirectBatch(link, request: asked),
+                over: &rpc, at: now)
         {
-            let request = rpc.ask(
-                outbox.address, kind: DataKind.replicateIndirectly,
-                purpose: .indirectBatch(link, request: asked), at: now
-            ) {
-                $0.write(source)
-                $0.write(target)
-                $0.writeBytes(batch.span)
-            }
-            if let request {
-                rpc.statistics.indirectBatchCount += 1
-                return rpc.set(.request(request), at: now.instant + configuration.batchTimeout)
-            }
+            return rpc.statistics.indirectBatchCount += 1
         }
         let refusal = BatchAnswer(receipt: message.isClockAcceptable ? .unreachable : .clockTooFarAhead)
         answer(asked, on: link, with: refusal, over: &rpc, at: now)

@@ -360,19 +360,10 @@ struct ReplicationSender: ~Copyable {
         guard flushes[index].detour.isTaken(at: now.instant) else {
             return rpc.links.canSend(to: outbox.address, isBulk: true, at: now.instant) ? outbox.address : nil
         }
-        let ownership = replica.ownership
-        for offset in ownership.addresses.indices {
-            // Each attempt begins with another member.
-            let member =
-                (Int(outbox.number) + flushes[index].detour.attempt + offset) % ownership.addresses.count
-            let address = ownership.addresses[member]
-            if UInt16(member) != ownership.localIndex, address != outbox.address,
-                rpc.links.canSend(to: address, isBulk: true, at: now.instant)
-            {
-                return address
-            }
+        return Intermediary.choose(for: outbox, attempt: flushes[index].detour.attempt, in: replica.ownership)
+        {
+            rpc.links.canSend(to: $0.address, isBulk: true, at: now.instant)
         }
-        return nil
     }
 
     /// Sends one batch; returns `nil` when nothing waits, and `false` when the owner cannot be reached.
