@@ -82,6 +82,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let jointTransactions = Capabilities(rawValue: 4_294_967_296)
     /// Claims, by which a primary confirms many slots at once.
     package static let slotClaims = Capabilities(rawValue: 8_589_934_592)
+    /// The member pings when it waits for a delayed acknowledgement, so that one may be delayed for longer.
+    package static let prompts = Capabilities(rawValue: 17_179_869_184)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -90,6 +92,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
         .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
-        .watchDeadlines, .messageBatches, .jointTransactions, .slotClaims,
+        .watchDeadlines, .messageBatches, .jointTransactions, .slotClaims, .prompts,
     ]
 }

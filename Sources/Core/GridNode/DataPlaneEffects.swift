@@ -60,6 +60,11 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
         if admission == .wakesFlusher { wokenOutboxes.append(outbox) }
     }
 
+    /// Has the owner behind an outbox acknowledge what it has received without delay, because a request waits for that.
+    mutating func prompt(_ outbox: Outbox?) {
+        if let outbox { wake(outbox, after: outbox.prompt()) }
+    }
+
     /// Reports a request that a peer made for a traced operation.
     mutating func report(_ trace: TraceContext, _ kind: TracedRequest.Kind, from sender: NodeID?) {
         if let sender { traced.append(TracedRequest(trace: trace, kind: kind, sender: sender)) }

@@ -175,6 +175,7 @@ struct DeltaTests {
         cluster.wire.advance(by: .milliseconds(10))
 
         #expect(cluster.held(key, at: 1) == value + (isEvicted ? "!" : "only here!"))
+        cluster.wire.advance(by: DelayedAcknowledgements.maximumDelay)
         #expect(cluster.leftovers == [0, 0, 0])
     }
 

@@ -28,7 +28,7 @@ struct ZoneReplicationTests {
     private func cost(of update: EntryUpdate, _ concern: WriteConcern = .one, at number: Int = 0) -> UInt64 {
         let before = cluster.crossings(from: number)?.sentByteCount ?? 0
         cluster.wait(for: .update(update, concern: concern), at: number)
-        cluster.wire.advance(by: .milliseconds(50))
+        cluster.wire.advance(by: DelayedAcknowledgements.maximumDelay + .milliseconds(40))
         return (cluster.crossings(from: number)?.sentByteCount ?? 0) - before
     }
 
@@ -132,8 +132,9 @@ struct ZoneReplicationTests {
         ownership.proximity.note(roundTrip: .milliseconds(milliseconds), to: 3)
         cluster.wire.stations[3].isDeaf = true
 
-        for number in 0..<80 {
-            #expect(cluster.write("\(number)", key, at: 0) == applied)
+        for _ in 0..<80 {
+            let update = EntryUpdate(key: key, value: .store(noise))
+            #expect(cluster.ask(.update(update, concern: .one), at: 0) == applied)
             cluster.wire.advance(by: .milliseconds(6))
         }
 

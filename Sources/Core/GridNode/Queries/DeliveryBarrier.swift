@@ -214,6 +214,7 @@ struct DeliveryBarrier: ~Copyable {
 
     private mutating func begin(_ wait: Wait, over rpc: inout PeerRPC, at now: Moment) -> ClusterQueries.Key?
     {
+        for outbox in replica.ownership.outboxes { rpc.effects.prompt(outbox) }
         let key = waits.insert(wait)
         defer { lookAgain(at: key, after: now.instant) }
         return advance(key, over: &rpc, at: now)

@@ -117,6 +117,7 @@ struct BoundedReadCoordinator: ~Copyable {
         var watermark = Watermark.none
         if let outbox = rpc.outbox(behind: message.link, in: replica.ownership) {
             watermark = Watermarks(replica: replica).watermark(for: outbox, at: now.wall)
+            rpc.effects.prompt(outbox)
             let since = max(placedAt, watermark.placedAt)
             if watermark.placement != 0, wantsComparison {
                 rpc.effects.wake(

@@ -12,6 +12,9 @@ struct LinkWindow {
     /// The time between small batches; it grows with the round trip, so that they do not use up the window of a long link.
     let interval: Duration
 
+    /// Batches that follow each other within this time are a steady stream; a timer may make each of them one interval late.
+    var steadyInterval: Duration { interval + interval + interval }
+
     @inline(__always)
     init(_ configuration: borrowing DataPlaneConfiguration, roundTrip: Duration) {
         let (least, shortest) = (configuration.maximumBatchesInFlight, configuration.batchWindow)

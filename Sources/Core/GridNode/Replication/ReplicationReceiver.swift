@@ -174,9 +174,10 @@ struct ReplicationReceiver: ~Copyable {
             return awaited.add(batch, at: now.instant)
         }
         let mayWait = remarks.allowsDelay && answer == BatchAnswer(receipt: .merged)
+        let delay = DelayedAcknowledgements.delay(forSenderWith: rpc.links.capabilities(of: message.link))
         self.answer(
             message.header.request, on: message.link, with: answer,
-            by: mayWait ? now.instant + DelayedAcknowledgements.maximumDelay : nil, over: &rpc, at: now)
+            by: mayWait ? now.instant + delay : nil, over: &rpc, at: now)
     }
 
     /// For how long no more slots are wanted; changed keys in the same batch count, too, since they keep the node busy.

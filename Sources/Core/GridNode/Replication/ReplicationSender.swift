@@ -24,6 +24,8 @@ struct ReplicationSender: ~Copyable {
         var hintCount = 0
         /// When the last batch was sent.
         var sentAt = Instant.zero
+        /// Whether that batch came so soon after the one before that another change is likely within the batch window.
+        var isSteady = false
         /// When the next attempt is due.
         var dueAt = Instant.distantFuture
         /// Until when nothing is sent, because the owner refuses this node's stamps.
@@ -40,6 +42,16 @@ struct ReplicationSender: ~Copyable {
         var directUntil = Instant.zero
 
         var inFlightCount: Int { inFlight.count }
+
+        /// How much of the window the batches in flight take.
+        var usedPlaceCount: Int { inFlight.count - delayed.savedPlaceCount }
+
+        /// Whether a batch is in flight that the owner acknowledges at once.
+        var expectsAcknowledgement: Bool { inFlight.count > delayed.count }
+
+        mutating func noteSent(at now: Instant, in window: LinkWindow) {
+            (isSteady, sentAt) = (now < sentAt + window.steadyInterval, now)
+        }
 
         mutating func ended(_ batch: PeerRequest.Key) {
             if let position = inFlight.firstIndex(of: batch) { inFlight.remove(at: position) }
@@ -88,14 +100,15 @@ struct ReplicationSender: ~Copyable {
     /// Flushes an outbox at once if nothing was sent lately or a batch is full, and otherwise after the batch window.
     mutating func wake(_ outbox: Outbox, over rpc: inout PeerRPC, at now: Moment) {
         guard let index = index(of: outbox) ?? add(outbox) else { return }
-        let interval = rpc.window(to: outbox.address).interval
-        let isQuiet =
-            flushes[index].inFlightCount == 0 && now.instant.elapsed(since: flushes[index].sentAt) >= interval
-        guard isQuiet || outbox.isOverThreshold else {
-            return schedule(index, after: interval, at: now)
+        defer { rpc.flush() }
+        if outbox.takePrompt() { rpc.probe(outbox.address, at: now) }
+        // An acknowledgement that is about to arrive flushes the outbox too.
+        let start = flushes[index].expectsAcknowledgement ? now.instant : flushes[index].sentAt
+        let windowEnd = start + rpc.window(to: outbox.address).interval
+        guard windowEnd <= now.instant || outbox.isOverThreshold else {
+            return schedule(index, after: windowEnd.elapsed(since: now.instant), at: now)
         }
         flush(index, over: &rpc, at: now)
-        rpc.flush()
     }
 
     /// Flushes the outbox that is due first, unless that deadline has been superseded.
@@ -121,7 +134,9 @@ struct ReplicationSender: ~Copyable {
             replica.backPressure.observe(outbox, at: now.wall)
             if !answer.isOwner { rpc.effects.dissenter = outbox.address }
             guard let index else { return }
-            if !flushes[index].delayed.remove(batch) {
+            let wasFull = flushes[index].usedPlaceCount >= configuration.maximumBatchesInFlight
+            let wasDelayed = flushes[index].delayed.remove(batch)
+            if !wasDelayed {
                 let roundTrip = now.instant.elapsed(since: sentAt)
                 flushes[index].retransmission.confirmed(after: roundTrip)
                 flushes[index].window.confirmed(after: roundTrip, at: now.instant)
@@ -129,6 +144,8 @@ struct ReplicationSender: ~Copyable {
             if flushes[index].inFlight.first == batch { flushes[index].advancedAt = now.instant }
             flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
             flushes[index].ended(batch)
+            // Delayed acknowledgements arrive together, and one flush after the last of them is enough.
+            if wasDelayed, flushes[index].inFlightCount > 0, !wasFull { return }
             // Otherwise every confirmation would send the one or two changes that came during its round trip.
             let windowEnd = flushes[index].sentAt + rpc.window(to: outbox.address).interval
             if now.instant < windowEnd, outbox.holdsFewKeys {
@@ -275,17 +292,17 @@ struct ReplicationSender: ~Copyable {
         guard pausedUntil <= now.instant else {
             return schedule(index, after: pausedUntil.elapsed(since: now.instant), at: now)
         }
+        let window = rpc.window(to: outbox.address)
         for message in outbox.takeInvalidations() {
             rpc.tell(outbox.address, kind: DataKind.keyInvalidations, at: now) { $0.write(message) }
             if message.needsAcknowledgement {
                 askForAcknowledgement(of: message, outbox, over: &rpc, at: now)
             }
-            if !message.invalidations.isEmpty { flushes[index].sentAt = now.instant }
+            if !message.invalidations.isEmpty { flushes[index].noteSent(at: now.instant, in: window) }
         }
         if let delay = flushes[index].repair.advance(over: &rpc, at: now) {
             schedule(index, after: delay, at: now)
         }
-        let window = rpc.window(to: outbox.address)
         while hasRoom(at: index, in: window, over: rpc) {
             let mustHintsWait = flushes[index].hintCount > 0 && handoffBytes.pause(at: now.instant) != nil
             if mustHintsWait || outbox.holdsOnlySlots && !maySendSlots(at: index, in: window, at: now.instant)
@@ -296,7 +313,7 @@ struct ReplicationSender: ~Copyable {
             guard let isSent = sendBatch(at: index, in: window, over: &rpc, at: now) else {
                 // Under load the next change comes within the window, and its writer then need not wake this thread.
                 let windowEnd = flushes[index].sentAt + window.interval
-                if now.instant < windowEnd, flushes[index].sentAt != .zero {
+                if now.instant < windowEnd, flushes[index].isSteady {
                     schedule(index, after: windowEnd.elapsed(since: now.instant), at: now)
                 } else if outbox.rest(isComparing: flushes[index].repair.isUnderWay) {
                     schedule(index, after: configuration.batchWindow, at: now)
@@ -307,7 +324,7 @@ struct ReplicationSender: ~Copyable {
                 flushes[index].hintCount = outbox.statistics.waitingKeyCount
                 return schedule(index, after: configuration.retryDelay, at: now)
             }
-            flushes[index].sentAt = now.instant
+            flushes[index].noteSent(at: now.instant, in: window)
         }
     }
 
@@ -322,7 +339,7 @@ struct ReplicationSender: ~Copyable {
     }
 
     private func hasRoom(at index: Int, in window: LinkWindow, over rpc: borrowing PeerRPC) -> Bool {
-        let (count, least) = (flushes[index].inFlightCount, configuration.maximumBatchesInFlight)
+        let (count, least) = (flushes[index].usedPlaceCount, configuration.maximumBatchesInFlight)
         guard count > 0, count < window.batchCount else { return count == 0 }
         // A batch may be one large value, and a small node has no room for several of those for each peer.
         let usual = least * configuration.batchByteLimit
@@ -394,7 +411,7 @@ struct ReplicationSender: ~Copyable {
             allowsLabels: rpc.member(behind: outbox, in: replica.ownership, supports: .labels),
             allowsDelay: !isIndirect
                 && DelayedAcknowledgements.arePossible(
-                    freePlaceCount: configuration.maximumBatchesInFlight - flushes[index].inFlightCount,
+                    freePlaceCount: configuration.maximumBatchesInFlight - flushes[index].usedPlaceCount,
                     sentAt: flushes[index].sentAt, at: now.instant),
             referencedSlots: _slowPath(rpc.spansZones) ? referencedSlots(at: index, at: now.instant) : nil,
             into: &batch,
@@ -428,7 +445,7 @@ struct ReplicationSender: ~Copyable {
             return false
         }
         flushes[index].inFlight.append(request)
-        if content.remarks.allowsDelay { flushes[index].delayed.insert(request) }
+        if content.remarks.allowsDelay { flushes[index].delayed.insert(request, byteCount: batch.count) }
         if content.remarks.slotByteCount > 0 {
             flushes[index].window.sentSlots(
                 byteCount: content.slotCost, in: request, at: now.instant)

@@ -450,6 +450,7 @@ struct RequestForwarder: ~Copyable {
             return refusal == .inDoubt ? timeOut(forwarded) : .answer(forwarded, refusal)
         }
         if wouldOvertake(&forwarded, at: ownership.outboxes[Int(choice.node)], at: now) {
+            rpc.effects.prompt(ownership.outboxes[Int(choice.node)])
             rpc.probe(address, at: now)
             return pause(forwarded, at: now)
         }

@@ -50,6 +50,7 @@ package final class Outbox: Sendable {
     package let lostAt: HybridTimestamp
     private let state: Locked<OutboxState>
     private let isIndirect = Atomic(false)
+    private let needsPrompt = Atomic(false)
 
     package init(
         peer: NodeID, address: NodeAddress, number: UInt32, limits: Limits = Limits(),
@@ -167,7 +168,21 @@ package final class Outbox: Sendable {
 
     /// Has what is before `position` sent and acknowledged without delay; returns `nil` once it is acknowledged.
     package func expedite(upTo position: OutboxPosition, at now: Instant) -> Admission? {
-        state.withLock { $0.expedite(upTo: position, at: now) }
+        state.withLock { $0.expedite(upTo: position, at: now) }.map {
+            prompt() == .wakesFlusher ? .wakesFlusher : $0
+        }
+    }
+
+    /// Has the owner send the acknowledgements that it is delaying, and delay none of the next batches.
+    package func prompt() -> Admission {
+        guard state.withLock({ $0.prompt() }) else { return .queued }
+        needsPrompt.store(true, ordering: .releasing)
+        return .wakesFlusher
+    }
+
+    /// Returns whether the flusher has to prompt the owner.
+    package func takePrompt() -> Bool {
+        needsPrompt.load(ordering: .relaxed) && needsPrompt.exchange(false, ordering: .acquiring)
     }
 
     // MARK: Comparing slots
@@ -326,11 +341,11 @@ package final class Outbox: Sendable {
         state.withLock { state in
             state.spareGroup = group
             content.remarks.allowsDelay = state.takeDelay() && allowsDelay && composer.hasFewChanges
-            // A delayed acknowledgement must not count as replication lag.
             state.composed(
-                batch, oldestChange: content.remarks.allowsDelay ? nil : composer.oldestChange,
+                batch, oldestChange: composer.oldestChange, isDelayed: content.remarks.allowsDelay,
                 rest: composer.scan)
             state.lostChange = max(state.lostChange, composer.evictedChange)
+            guard !composer.shortSlots.isEmpty else { return }
             state.missed.insert(composer.shortSlots.subtracting(state.missed.slots), since: .zero)
             state.slots.insert(composer.shortSlots, for: .repair)
         }

@@ -26,6 +26,8 @@ struct OutboxState: Sendable {
         let firstNumber: UInt64
         /// The stamp of its oldest change.
         var oldestChange: HybridTimestamp?
+        /// Whether the owner may delay its acknowledgement, and has not been prompted.
+        var isDelayed = false
 
         var hasSlots: Bool {
             items.contains { item in
@@ -489,6 +491,12 @@ struct OutboxState: Sendable {
     /// Disables delayed acknowledgements for the next batches, because a caller waits for one and is likely to do so again.
     mutating func noteWaiter() { promptBatchCount = 16 }
 
+    /// Notes a waiter; returns whether the owner has to be prompted, because no later batch brings a delayed acknowledgement along.
+    mutating func prompt() -> Bool {
+        noteWaiter()
+        return flights.indices.last.map { exchange(&flights[$0].isDelayed, with: false) } ?? false
+    }
+
     /// Whether the acknowledgement of the next batch may be delayed.
     mutating func takeDelay() -> Bool {
         defer { promptBatchCount = max(0, promptBatchCount - 1) }
@@ -496,10 +504,13 @@ struct OutboxState: Sendable {
     }
 
     /// Notes that a batch is complete; if it had room for only a part of a slot, the next batch continues at `rest`.
-    mutating func composed(_ batch: UInt64, oldestChange: HybridTimestamp?, rest: OutboxItem?) {
+    mutating func composed(
+        _ batch: UInt64, oldestChange: HybridTimestamp?, isDelayed: Bool, rest: OutboxItem?
+    ) {
         // A placement change may have moved the carried entries to other outboxes meanwhile, and removed this flight.
         guard let last = flights.indices.last, flights[last].batch == batch else { return }
-        flights[last].oldestChange = oldestChange
+        // A delayed acknowledgement must not count as replication lag.
+        (flights[last].oldestChange, flights[last].isDelayed) = (isDelayed ? nil : oldestChange, isDelayed)
         guard let rest else { return }
         precondition(scan == nil, "two slots are sent in part at once")
         scan = rest
