@@ -90,6 +90,8 @@ struct ReadCoordinator: ~Copyable {
         case askStrangers
         /// Checks whether the primary is silent.
         case supervisePrimary
+        /// Restarts a read whose owners have left, once there was time to place the slots anew.
+        case beginAgain
     }
 
     /// A read keeps a copy of this node's own value while it waits, so a longer one has to be admitted by its size.
@@ -261,6 +263,7 @@ struct ReadCoordinator: ~Copyable {
             case .hurry: advance(key, over: &rpc, at: now) { $0.hedge() }
             case .askStrangers: askStrangers(of: key, over: &rpc, at: now)
             case .supervisePrimary: supervisePrimary(of: key, over: &rpc, at: now)
+            case .beginAgain: beginAgain(key, over: &rpc, at: now)
             case .expire:
                 guard let read = reads[key], let progress = read.operation?.progress else { continue }
                 let owners = Array(read.ownership.table.owners(of: read.slot))
@@ -457,6 +460,10 @@ struct ReadCoordinator: ~Copyable {
         case .unreachable(let answered, let required, let nodes):
             let unreachable = reads.read(key) { $0.ownership.nodes(nodes) } ?? []
             if !query.isInspection, replica.completeness.haveLeft(unreachable) {
+                // A leave is known before its placement is published, and under the same one the read would fail again at once.
+                guard reads.read(key, { $0.ownership === replica.ownership }) == false else {
+                    return timetable.add((key, .beginAgain), at: now.instant + configuration.probeDelay / 10)
+                }
                 return beginAgain(key, over: &rpc, at: now)
             }
             answer = .failed(
