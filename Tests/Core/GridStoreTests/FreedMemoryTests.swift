@@ -33,18 +33,19 @@ struct FreedMemoryTests {
         var evictingCount = 0
 
         // With one of these counts the store is just full, and the hash is the first entry that eviction looks at.
+        // Both of its sizes are small, so no page has a gap for it.
         for count in 20..<70 {
             let store = makeStore(
                 memoryLimitInBytes: 256 << 10, shardCount: 1, maximumValueByteCount: 64 << 10)
-            try store.operate(setting(byteCount: 500), key, version(1))
+            try store.operate(setting(byteCount: 150), key, version(1))
             for number in 0..<count {
                 try store.operate(setting(byteCount: 3_000), [UInt8(number)], version(1))
             }
             let wasWhole = store.statistics.evictionCount == 0
 
-            try store.operate(setting(byteCount: 100), key, version(2))
+            try store.operate(setting(byteCount: 10), key, version(2))
 
-            #expect(try store.elements(key, of: .hash)[[1]]?.count == 100)
+            #expect(try store.elements(key, of: .hash)[[1]]?.count == 10)
             if wasWhole, store.statistics.evictionCount > 0 { evictingCount += 1 }
         }
         #expect(evictingCount > 0)

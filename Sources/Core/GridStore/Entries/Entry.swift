@@ -19,7 +19,7 @@ import Synchronization
 ///                 v   value as stored, behind its label if it has one
 ///
 /// While the index refers to the entry, only its marks change. A collection is the exception: it changes in place, so only its key
-/// and flags may be read without the lock. A free place (see ``EntryArena``) stores the number of the next free place in its first
+/// and flags may be read without the lock. A free place of a uniform page (see ``EntryArena``) stores the number of the next free place in its first
 /// two bytes. Integers are in machine order, which is little-endian.
 @safe struct Entry {
     static let headerByteCount = 28
@@ -42,6 +42,8 @@ import Synchronization
         static let reprieves = Marks(rawValue: 48)
         /// The entry is on probation, but the full probation queue has dropped it.
         static let unqueued = Marks(rawValue: 64)
+        /// No entry is here, but a ``Gap``.
+        static let gap = Marks(rawValue: 128)
     }
 
     private static let tombstoneFlag: UInt8 = 2

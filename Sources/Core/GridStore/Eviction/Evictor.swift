@@ -14,8 +14,8 @@ struct MemoryPressure {
 /// Tombstones are evicted first, while they exceed their share. Then the oldest *newcomers*, the entries on ``Probation``, are
 /// promoted or evicted while they exceed their ``ProbationShare``. Then a CLOCK hand passes over the pages: it evicts the entries
 /// that were not used since its last visit, and clears the reference bit of the others. It visits whole pages, and moves the
-/// survivors into gaps in other pages of their size class, so pages become free for other classes. The cost of clearing bits is
-/// amortised over the uses that set them. Locks and counters get ``Reprieves``, and tag indexes are evicted last (see
+/// survivors into other pages, so pages become free for other sizes. Where gaps are many, ``Compaction`` comes first. The cost of
+/// clearing bits is amortised over the uses that set them. Locks and counters get ``Reprieves``, and tag indexes are evicted last (see
 /// ``TagIndexClass``). Entries that the ``EvictionScope`` pins are only ever moved.
 ///
 /// Source: Corbató, "A Paging Experiment with the Multics System" (1968), for the hand.
@@ -34,7 +34,7 @@ struct Evictor {
         case slight
         /// Entries that were not used lately, except those on probation, which are handled separately.
         case gentle
-        /// The coldest entry on a page of the wanted size class; on other pages, all but tombstones, leases and spared tag indexes.
+        /// The coldest entries on a page that serves the wanted size class; on other pages, all but tombstones, leases and spared tag indexes.
         case strong
         /// All.
         case extreme
@@ -64,6 +64,7 @@ struct Evictor {
     private var probation = Probation()
     private var share = ProbationShare()
     private var reprieves = Reprieves()
+    private var compaction = Compaction()
     /// How many reprieves were granted since the search for room began.
     private var reprieveCount = 0
     /// What time it was at the last sweep, if there was one.
@@ -199,6 +200,7 @@ struct Evictor {
         while entryCount - reprieveCount < gentleEntryCount || pageCount < gentlePageCount,
             pageCount < Self.gentleRoundCount * table.arena.pageCount
         {
+            if closeGaps(for: need, &table) { return true }
             // Newcomers are of many sizes; a few more of them often have the one that is needed.
             for _ in 0..<4 where hasManyNewcomers(&table) {
                 entryCount += judgeNewcomers(at: now, &table)
@@ -222,6 +224,7 @@ struct Evictor {
     mutating func dropUnused(byteCount: Int, at now: WallTime, _ table: inout EntryTable) {
         reprieveCount = 0
         for _ in 0..<2 * byteCount / table.arena.pageByteCount where !isMet(.bytes(byteCount), &table) {
+            if closeGaps(for: .bytes(byteCount), &table) { return }
             if hasManyNewcomers(&table) { _ = judgeNewcomers(at: now, &table) }
             _ = visitNextPage(.gentle, for: .bytes(byteCount), at: now, &table)
         }
@@ -256,7 +259,7 @@ struct Evictor {
         table.waitForPlaces()
         return switch need {
         case .place(let sizeClass):
-            table.arena.classStates[sizeClass].freeCount > 0
+            table.arena.hasPlace(ofClass: sizeClass)
                 || table.budget.findRoom(for: table.arena.cost(ofPage: table.arena.pageByteCount))
         case .bytes(let byteCount):
             table.budget.findRoom(for: table.arena.cost(ofPage: byteCount))
@@ -284,16 +287,20 @@ struct Evictor {
         _ table: inout EntryTable
     ) {
         if pressure == .strong, case .place(let sizeClass) = need,
-            table.arena.sizeClass(ofPage: number) == sizeClass
+            table.arena.serves(sizeClass, page: number)
         {
-            dropColdestEntry(ofPage: number, at: now, &table)
+            while dropColdestEntry(ofPage: number, at: now, &table), !isMet(need, &table) {}
         } else {
             var placeIndex = 0
             while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
                 if shouldDrop(entry, under: pressure, at: now, &table) { drop(reference, at: now, &table) }
             }
         }
-        if !isMet(need, &table) { evacuate(page: number, &table) }
+        guard !isMet(need, &table) else { return }
+        // There is nearly always free memory for a mixed page, so the hand would move every entry in every round.
+        if table.arena.pages[number].use != .mixed || table.arena.pages[number].isSparse {
+            evacuate(page: number, &table)
+        }
     }
 
     /// Drops a value, and counts it as expired or as evicted.
@@ -319,8 +326,10 @@ struct Evictor {
         table.remove(reference, fingerprint)
     }
 
-    /// Drops one live entry, if possible one that was not used: one place is all that is needed.
-    private mutating func dropColdestEntry(ofPage number: Int, at now: WallTime, _ table: inout EntryTable) {
+    /// Drops one live entry, if possible one that was not used; returns whether there was one to drop.
+    private mutating func dropColdestEntry(ofPage number: Int, at now: WallTime, _ table: inout EntryTable)
+        -> Bool
+    {
         var coldest: EntryReference?
         var placeIndex = 0
         while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
@@ -332,9 +341,10 @@ struct Evictor {
             coldest = reference
             if !entry.marks.contains(.used) { break }
         }
-        guard let coldest else { return }
+        guard let coldest else { return false }
         counts.evictionCount += 1
         drop(coldest, at: now, &table)
+        return true
     }
 
     /// Returns whether to drop the entry under the hand, and counts its removal; may clear its reference bit instead.
@@ -538,23 +548,44 @@ struct Evictor {
     /// Frees a sparse page, if its entries fit into other pages.
     mutating func compact(page number: Int, _ table: inout EntryTable) {
         table.reclaimAll()
-        if table.arena.isSparse(page: number) { evacuate(page: number, &table) }
+        if table.arena.pages[number].isSparse { evacuate(page: number, &table) }
     }
 
-    /// Moves the entries of a page into free places of other pages of its class, so that the page can go; does nothing
-    /// when those do not suffice.
+    /// Evacuates mixed pages while there are too many gaps and `need` cannot be met; returns whether that was enough.
+    private mutating func closeGaps(for need: MemoryNeed, _ table: inout EntryTable) -> Bool {
+        guard compaction.isDue(in: table.arena) else { return false }
+        while !isMet(need, &table) {
+            guard compaction.isDue(in: table.arena), let number = compaction.nextPage(of: table.arena) else {
+                return false
+            }
+            let before = Compaction.Totals(of: table.arena)
+            evacuate(page: number, &table)
+            table.waitForPlaces()
+            if Compaction.isWorthRepacking(page: number, of: table.arena) {
+                table.replaceMixedPage { moveEntries(ofPage: number, &$0) }
+            }
+            compaction.noteAttempt(since: before, in: table.arena)
+        }
+        return true
+    }
+
+    /// Moves the entries of a page into other pages, so that the page can go; does nothing when those have too little free memory.
     private mutating func evacuate(page number: Int, _ table: inout EntryTable) {
         // Removes flushed entries first, because a move might put them on a page that the sweep has passed.
         if table.directory.unsweptFence != 0 { removeFlushed(fromPage: number, &table) }
+        moveEntries(ofPage: number, &table)
+    }
+
+    private mutating func moveEntries(ofPage number: Int, _ table: inout EntryTable) {
         guard table.beginEvacuation(ofPage: number) else { return }
         var placeIndex = 0
         while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
             let fingerprint = table.fingerprint(of: entry)
             let isQueued = entry.marks.intersection([.newcomer, .unqueued]) == .newcomer
-            let place = table.move(reference, fingerprint)
+            guard let place = table.move(reference, fingerprint) else { continue }
             if isQueued { putOnProbation(place, fingerprint, &table) }
         }
-        table.reclaimAll()
+        table.endEvacuation(ofPage: number)
     }
 
     func checkInvariants() { probation.checkInvariants() }

@@ -3,7 +3,8 @@ import GridDeterminism
 /// Proactive removal of expired values and old tombstones.
 ///
 /// Each page records its earliest expiry and oldest tombstone (``PageEnds``), so a sweep visits only pages with something to remove.
-/// An advance of the ``DeletionHorizon`` updates no page; it only changes the bound that the pages are compared with.
+/// An advance of the ``DeletionHorizon`` updates no page; it only changes the bound that the pages are compared with. While
+/// removals have left many gaps, the sweep also visits sparse mixed pages, to evacuate them.
 struct ExpirySweep {
     private var position = ArenaPosition()
     /// The earliest expiry and oldest tombstone among the surviving entries visited so far on the current page.
@@ -22,7 +23,10 @@ struct ExpirySweep {
             expiry: now.milliseconds, deletion: table.shared.horizon.forgottenStamp(at: now))
         while result.visitedCount < budget {
             if position.placeIndex == 0 {
-                let next = table.arena.firstPage(from: position.pageNumber) { $0.ends.isReached(by: bounds) }
+                let hasManyGaps = Compaction.isDueInBackground(in: table.arena)
+                let next = table.arena.firstPage(from: position.pageNumber) {
+                    $0.ends.isReached(by: bounds) || hasManyGaps && $0.use == .mixed && $0.isSparse
+                }
                 guard let number = next else { return false }
                 (position, ends) = (ArenaPosition(pageNumber: number), PageEnds())
                 table[endsOfPage: number] = PageEnds()
@@ -34,18 +38,14 @@ struct ExpirySweep {
             let places = table.arena.places(ofPage: number)
             while let places {
                 guard result.visitedCount < budget else { return true }
-                let placeIndex = position.placeIndex
-                guard placeIndex < places.count else { break }
-                position.placeIndex += 1
-                guard let entry = places[placeIndex] else { continue }
+                guard let (entry, reference) = places.nextEntry(from: &position.placeIndex) else { break }
                 result.visitedCount += 1
                 guard bounds.covers(entry) else {
                     ends.note(entry)
                     continue
                 }
                 if entry.isTombstone { result.collectedTombstoneCount += 1 } else { result.expiredCount += 1 }
-                evictor.end(
-                    entry, at: table.arena.reference(page: number, placeIndex: placeIndex), now: now, &table)
+                evictor.end(entry, at: reference, now: now, &table)
             }
             table[endsOfPage: number].note(ends)
             evictor.compact(page: number, &table)
@@ -59,8 +59,9 @@ struct ExpirySweep {
     {
         guard let places = table.arena.places(ofPage: number) else { return }
         places.prefetch()
-        for placeIndex in 0..<places.count {
-            guard let entry = places[placeIndex], bounds.covers(entry) else { continue }
+        var placeIndex = 0
+        while let (entry, _) = places.nextEntry(from: &placeIndex) {
+            guard bounds.covers(entry) else { continue }
             table.directory.firstBucket(of: table.fingerprint(of: entry))?.prefetch()
         }
     }

@@ -1,10 +1,10 @@
-/// Which pages of a class have free places: a doubly linked list through their records.
+/// Which uniform pages of a class have free places: a doubly linked list through their records.
 extension EntryArena {
     /// Offers the free places of a page to its class.
     mutating func attach(_ number: Int) {
         let freeCount = freePlaceCount(ofPage: number)
         guard freeCount > 0 else { return }
-        classStates[Int(pages[number].sizeClass)].freeCount += freeCount
+        classStates[pages[number].sizeClass].freeCount += Int32(freeCount)
         link(number)
     }
 
@@ -12,12 +12,12 @@ extension EntryArena {
     mutating func detach(_ number: Int) {
         let freeCount = freePlaceCount(ofPage: number)
         guard freeCount > 0 else { return }
-        classStates[Int(pages[number].sizeClass)].freeCount -= freeCount
+        classStates[pages[number].sizeClass].freeCount -= Int32(freeCount)
         unlink(number)
     }
 
     mutating func link(_ number: Int) {
-        let sizeClass = Int(pages[number].sizeClass)
+        let sizeClass = pages[number].sizeClass
         let first = classStates[sizeClass].firstPage
         pages[number].nextPage = first
         pages[number].previousPage = 0
@@ -32,7 +32,7 @@ extension EntryArena {
         if previous != 0 {
             pages[Int(previous) - 1].nextPage = next
         } else {
-            classStates[Int(pages[number].sizeClass)].firstPage = next
+            classStates[pages[number].sizeClass].firstPage = next
         }
         pages[number].nextPage = 0
         pages[number].previousPage = 0

@@ -1,37 +1,56 @@
 /// Taking and freeing places.
 extension EntryArena {
-    /// Takes a place for an entry, from the class's free places or from a new page.
+    /// Takes a place for an entry, from free memory or from a new page.
     ///
     /// Returns `nil` when neither is to be had within the budget.
     mutating func allocate(byteCount: Int, budget: inout MemoryBudget) -> EntryReference? {
+        let size = Self.rounded(byteCount)
         guard let sizeClass = classes.sizeClass(forByteCount: byteCount) else {
-            let pageByteCount = Self.rounded(byteCount)
-            guard
-                let number = addPage(
-                    .largeEntry, byteCount: pageByteCount, placeByteCount: pageByteCount, sizeClass: 0,
-                    budget: &budget)
-            else { return nil }
-            pages[number].occupiedCount = 1
-            pages[number].usedCount = 1
-            return EntryReference(rawValue: UInt32(number) << directory.granuleBitCount)
+            let record = PageRecord(
+                placeByteCount: UInt32(size), use: .largeEntry, placeCount: 1, occupiedCount: 1, usedCount: 1)
+            return addPage(record, budget: &budget).map { reference(page: $0, placeIndex: 0) }
         }
-        if classStates[sizeClass].freeCount == 0 {
-            let placeByteCount = SizeClasses.granules(ofClass: sizeClass) * SizeClasses.granuleByteCount
-            guard
-                let number = addPage(
-                    .places, byteCount: pageByteCount, placeByteCount: placeByteCount, sizeClass: sizeClass,
-                    budget: &budget)
-            else { return nil }
-            attach(number)
+        if state(of: sizeClass).freeCount > 0 { return takeUniformPlace(ofClass: sizeClass) }
+        if !isCommon(sizeClass) {
+            if let place = takeGap(forClass: sizeClass) { return place }
+            guard sizeClass <= SizeClasses.largestSmall else {
+                return addMixedPage(budget: &budget) == nil ? nil : takeGap(forClass: sizeClass)
+            }
         }
-        return takePlace(ofClass: sizeClass)
+        let record = PageRecord(
+            placeByteCount: UInt32(size), use: .places, placeCount: UInt16(pageByteCount / size))
+        guard let number = addPage(record, budget: &budget) else { return nil }
+        attach(number)
+        return takeUniformPlace(ofClass: sizeClass)
     }
 
-    /// Takes a free place of a class.
+    /// Whether ``allocate(byteCount:budget:)`` would find a place without a new page.
+    func hasPlace(ofClass sizeClass: Int) -> Bool {
+        state(of: sizeClass).freeCount > 0
+            || !isCommon(sizeClass) && gaps.fit(byteCount: sizeClass * SizeClasses.granuleByteCount) != nil
+    }
+
+    @inline(__always)
+    private func state(of sizeClass: Int) -> ClassState {
+        classStates.isEmpty ? ClassState() : classStates[sizeClass]
+    }
+
+    /// Whether a class has so much memory that a half-empty page does not matter, and is one of few such classes.
     ///
-    /// - Precondition: the class has one.
-    mutating func takePlace(ofClass sizeClass: Int) -> EntryReference {
-        precondition(classStates[sizeClass].freeCount > 0, "class \(sizeClass) has no free place")
+    /// Its new entries stay out of gaps, so that mixed pages drain when values come to have few sizes. Otherwise each entry would
+    /// take the place of one of its size, and the remainders between them would never be used.
+    private func isCommon(_ sizeClass: Int) -> Bool {
+        Int(state(of: sizeClass).takenCount) * sizeClass * SizeClasses.granuleByteCount
+            >= max(16 * pageByteCount, byteCount / 64)
+    }
+
+    /// Takes a place in the pages that exist, for an entry that is moved.
+    mutating func takePlace(ofClass sizeClass: Int) -> EntryReference? {
+        classStates[sizeClass].freeCount > 0
+            ? takeUniformPlace(ofClass: sizeClass) : takeGap(forClass: sizeClass)
+    }
+
+    private mutating func takeUniformPlace(ofClass sizeClass: Int) -> EntryReference {
         let number = Int(classStates[sizeClass].firstPage) - 1
         let placeIndex: Int
         if pages[number].firstFree != 0 {
@@ -45,6 +64,7 @@ extension EntryArena {
         }
         pages[number].occupiedCount += 1
         classStates[sizeClass].freeCount -= 1
+        classStates[sizeClass].takenCount += 1
         if freePlaceCount(ofPage: number) == 0 { unlink(number) }
         return reference(page: number, placeIndex: placeIndex)
     }
@@ -55,14 +75,28 @@ extension EntryArena {
         precondition(pages[number].occupiedCount > 0, "the place \(reference.rawValue) is freed twice")
         if pages[number].use == .places {
             if freePlaceCount(ofPage: number) == 0 { link(number) }
-            classStates[Int(pages[number].sizeClass)].freeCount += 1
+            classStates[pages[number].sizeClass].freeCount += 1
             poison(reference)
             entry(at: reference).nextFree = pages[number].firstFree
             pages[number].firstFree = UInt16(placeIndex(of: reference) + 1)
         }
+        switch pages[number].use {
+        case .places, .evacuated: classStates[pages[number].sizeClass].takenCount -= 1
+        case .mixed: freeMixedPlace(reference, inPage: number)
+        case .none, .largeEntry: break
+        }
         pages[number].occupiedCount -= 1
+        releaseIfEmpty(page: number, budget: &budget)
+    }
+
+    @inline(__always)
+    mutating func releaseIfEmpty(page number: Int, budget: inout MemoryBudget) {
         guard pages[number].occupiedCount == 0 else { return }
         if pages[number].use == .places { detach(number) }
+        if pages[number].use == .mixed {
+            detachGaps(ofPage: number)
+            mixedByteCount -= pageByteCount
+        }
         releaseDetached(number, budget: &budget)
     }
 
@@ -77,15 +111,32 @@ extension EntryArena {
         if Poison.isEnabled { entry(at: reference).unpoison(placeByteCount: placeByteCount(of: reference)) }
     }
 
-    /// Stops allocating from a page, so that the page is released with its last place; does nothing and returns `false` unless its
-    /// entries fit into other pages of its class.
+    /// Stops allocating from a page, so that its entries can be moved out; does nothing and returns `false` unless other pages have
+    /// enough free memory for them.
+    ///
+    /// The entries of a uniform page then all fit, and it is released with its last place. Those of a mixed page may not fit the gaps.
+    /// No place may be freed until ``endEvacuation(ofPage:)``.
     mutating func beginEvacuation(ofPage number: Int) -> Bool {
-        guard pages[number].use == .places else { return false }
-        let freeCount = classStates[sizeClass(ofPage: number)].freeCount - freePlaceCount(ofPage: number)
-        guard occupiedCount(ofPage: number) <= freeCount else { return false }
-        detach(number)
-        pages[number].use = .evacuated
+        switch pages[number].use {
+        case .none, .largeEntry, .evacuated:
+            return false
+        case .places:
+            let freeCount =
+                Int(classStates[pages[number].sizeClass].freeCount) - freePlaceCount(ofPage: number)
+            guard occupiedCount(ofPage: number) <= freeCount else { return false }
+            detach(number)
+            pages[number].use = .evacuated
+        case .mixed:
+            guard Int(pages[number].placeCount) * SizeClasses.granuleByteCount <= gapByteCount else {
+                return false
+            }
+            detachGaps(ofPage: number)
+        }
         return true
+    }
+
+    mutating func endEvacuation(ofPage number: Int) {
+        if pages[number].use == .mixed { attachGaps(ofPage: number) }
     }
 
     private mutating func releaseDetached(_ number: Int, budget: inout MemoryBudget) {
@@ -100,14 +151,7 @@ extension EntryArena {
 
     /// The next entry of a page that the index refers to, from the place with index `placeIndex` on, which is advanced behind it.
     func nextEntry(inPage number: Int, from placeIndex: inout Int) -> (Entry, EntryReference)? {
-        let usedCount = Int(pages[number].usedCount)
-        while placeIndex < usedCount {
-            let candidate = reference(page: number, placeIndex: placeIndex)
-            placeIndex += 1
-            let entry = entry(at: candidate)
-            if entry.marks.contains(.held) { return (entry, candidate) }
-        }
-        return nil
+        places(ofPage: number)?.nextEntry(from: &placeIndex)
     }
 
     /// The next entry in any page that the index refers to, from `position` on, which is advanced past it.
@@ -119,12 +163,14 @@ extension EntryArena {
         return nil
     }
 
-    /// The places of a page that have ever been used; `nil` when the page is not there.
+    /// The places of a page; `nil` when the page is not there.
+    @inline(__always)
     func places(ofPage number: Int) -> PagePlaces? {
         guard number < pages.count, pages[number].usedCount > 0 else { return nil }
-        return PagePlaces(
-            first: entry(at: reference(page: number, placeIndex: 0)),
-            stride: Int(pages[number].placeByteCount),
+        guard pages[number].use != .mixed else { return .mixed(mixedPage(number)) }
+        let origin = reference(page: number, placeIndex: 0)
+        return .uniform(
+            first: entry(at: origin), origin, byteCount: Int(pages[number].placeByteCount),
             count: Int(pages[number].usedCount))
     }
 
@@ -132,14 +178,10 @@ extension EntryArena {
     func isPlace(_ reference: EntryReference) -> Bool {
         let number = pageNumber(of: reference)
         guard number < pages.count, pages[number].use != .none else { return false }
+        guard pages[number].use != .mixed else { return mixedPage(number).hasPlace(reference) }
         let index = placeIndex(of: reference)
         return index < Int(pages[number].usedCount)
             && self.reference(page: number, placeIndex: index) == reference
-    }
-
-    /// Whether at least half of a page is free.
-    func isSparse(page number: Int) -> Bool {
-        occupiedCount(ofPage: number) * 2 <= Int(pages[number].placeCount)
     }
 
     func freePlaceCount(ofPage number: Int) -> Int {
@@ -148,7 +190,10 @@ extension EntryArena {
 
     func occupiedCount(ofPage number: Int) -> Int { Int(pages[number].occupiedCount) }
 
-    func sizeClass(ofPage number: Int) -> Int { Int(pages[number].sizeClass) }
+    /// Whether entries that leave a page make room in it for one of `sizeClass`.
+    func serves(_ sizeClass: Int, page number: Int) -> Bool {
+        pages[number].use == .mixed ? !isCommon(sizeClass) : pages[number].sizeClass == sizeClass
+    }
 
     /// The first page from `number` on that satisfies `isWanted`.
     func firstPage(from number: Int, where isWanted: (PageRecord) -> Bool) -> Int? {
@@ -160,29 +205,36 @@ extension EntryArena {
         firstPage(from: hand, where: isWanted) ?? firstPage(from: 0, where: isWanted)
     }
 
-    func reference(page number: Int, placeIndex: Int) -> EntryReference {
-        let granules = Int(pages[number].placeByteCount) / SizeClasses.granuleByteCount
-        return EntryReference(
-            rawValue: UInt32(number) << directory.granuleBitCount | UInt32(placeIndex * granules))
+    private func reference(page number: Int, placeIndex: Int) -> EntryReference {
+        EntryReference(
+            rawValue: UInt32(number) << directory.granuleBitCount
+                | UInt32(placeIndex * pages[number].sizeClass))
     }
 
     func byteCount(ofPage page: PageRecord) -> Int {
         switch page.use {
         case .none: 0
-        case .places, .evacuated: pageByteCount
+        case .places, .evacuated: uniformPageByteCount(placeByteCount: Int(page.placeByteCount))
+        case .mixed: pageByteCount
         case .largeEntry: Int(page.placeByteCount)
         }
     }
 
-    private func placeIndex(of reference: EntryReference) -> Int {
-        let granule = Int(reference.rawValue & (1 << directory.granuleBitCount - 1))
-        return granule * SizeClasses.granuleByteCount / placeByteCount(of: reference)
+    /// A uniform page ends with its last place, unless that saves little: pages of one size leave no holes in the pool.
+    func uniformPageByteCount(placeByteCount: Int) -> Int {
+        let rest = pageByteCount % placeByteCount
+        return rest > max(pageByteCount / 64, SizeClasses.largestSmall * SizeClasses.granuleByteCount)
+            ? pageByteCount - rest : pageByteCount
     }
 
-    private mutating func addPage(
-        _ use: PageRecord.Use, byteCount size: Int, placeByteCount: Int, sizeClass: Int,
-        budget: inout MemoryBudget
-    ) -> Int? {
+    private func placeIndex(of reference: EntryReference) -> Int {
+        let granule = Int(reference.rawValue & (1 << directory.granuleBitCount - 1))
+        return granule / pages[pageNumber(of: reference)].sizeClass
+    }
+
+    /// Adds a page with this record; returns its number.
+    mutating func addPage(_ record: PageRecord, budget: inout MemoryBudget) -> Int? {
+        let size = byteCount(ofPage: record)
         let cost = cost(ofPage: size)
         guard budget.findRoom(for: cost) else { return nil }
         guard firstUnusedRecord != 0 || UInt64(pages.count) < 1 << UInt64(32 - directory.granuleBitCount)
@@ -191,6 +243,7 @@ extension EntryArena {
         }
         budget.take(cost)
         byteCount += cost
+        if classStates.isEmpty { classStates = RawTable(repeating: ClassState(), count: classes.largest + 1) }
         let number: Int
         if firstUnusedRecord != 0 {
             number = Int(firstUnusedRecord) - 1
@@ -200,28 +253,7 @@ extension EntryArena {
             pages.append(PageRecord())
         }
         directory.entryPages.add(number, byteCount: size)
-        pages[number] = PageRecord(
-            placeByteCount: UInt32(placeByteCount), use: use, sizeClass: UInt8(sizeClass),
-            placeCount: UInt16(size / placeByteCount))
+        pages[number] = record
         return number
-    }
-}
-
-/// The places of one page, as a view for a walk through all of them; valid until a place is freed.
-struct PagePlaces {
-    fileprivate let first: Entry
-    fileprivate let stride: Int
-    let count: Int
-
-    /// The entry at a place below ``count``, if the index refers to it.
-    @inline(__always)
-    subscript(placeIndex: Int) -> Entry? {
-        let entry = first.advanced(by: placeIndex &* stride)
-        return entry.marks.contains(.held) ? entry : nil
-    }
-
-    /// Prefetches the start of each place, so that a walk does not wait for one cache miss after another.
-    func prefetch() {
-        for placeIndex in 0..<count { first.advanced(by: placeIndex &* stride).prefetch() }
     }
 }

@@ -6,7 +6,7 @@
 ///         16          the payload; in a free block, the next and previous block of its free list, 8 bytes each
 ///
 /// Blocks are adjacent. Their sizes are whole granules, and their payloads are aligned to granules.
-@safe struct MemoryBlock {
+@safe struct MemoryBlock: ShelvedBlock {
     enum Use: UInt {
         case taken
         /// Taken, and a mapping of its own.

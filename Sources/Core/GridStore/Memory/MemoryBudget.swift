@@ -62,6 +62,14 @@ struct MemoryBudget {
         return true
     }
 
+    /// Raises the limit for a page that replaces another one, which must be freed before the shard is unlocked.
+    mutating func beginReplacement(byteCount: Int) { limitInBytes += byteCount }
+
+    mutating func endReplacement(byteCount: Int) {
+        limitInBytes -= byteCount
+        precondition(usedByteCount <= limitInBytes, "\(usedByteCount) bytes are used after a replacement")
+    }
+
     /// Takes `byteCount` bytes.
     ///
     /// - Precondition: there is room for them.

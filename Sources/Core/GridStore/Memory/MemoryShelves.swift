@@ -6,8 +6,8 @@ struct MemoryShelves: ~Copyable {
 
     private(set) var regions: [MemoryRegion] = []
     /// The free blocks that may still be backed by physical memory; they are used first.
-    private var resident = MemoryShelf(largestByteCount: MemoryPool.regionByteCount)
-    private var returned = MemoryShelf(largestByteCount: MemoryPool.regionByteCount)
+    private var resident = MemoryShelf<MemoryBlock>(largestByteCount: MemoryPool.regionByteCount)
+    private var returned = MemoryShelf<MemoryBlock>(largestByteCount: MemoryPool.regionByteCount)
     /// The bytes of the resident free blocks that are large enough to return to the operating system.
     private var idleByteCount = 0
     private var takenByteCount = 0

@@ -266,16 +266,32 @@ struct EntryTable: ~Copyable {
         if let next = retired.nextUnseen { arena.entry(at: next).prefetchAll() }
     }
 
-    /// Takes no more entries into a page if those that it has fit into others of its class; returns whether they do.
+    /// Takes no more entries into a page if other pages have room for those that it has; returns whether they do.
     mutating func beginEvacuation(ofPage number: Int) -> Bool {
         reclaimAll()
         return retired.isEmpty && arena.beginEvacuation(ofPage: number)
     }
 
-    /// Moves an entry out of a page that is being evacuated; returns its new place.
-    mutating func move(_ reference: EntryReference, _ fingerprint: KeyFingerprint) -> EntryReference {
+    mutating func endEvacuation(ofPage number: Int) {
+        arena.endEvacuation(ofPage: number)
+        reclaimAll()
+    }
+
+    /// Adds a mixed page beyond the budget, for `evacuate`, which must leave another mixed page without entries.
+    mutating func replaceMixedPage(by evacuate: (inout EntryTable) -> Void) {
+        budget.beginReplacement(byteCount: arena.pageByteCount)
+        defer { budget.endReplacement(byteCount: arena.pageByteCount) }
+        guard let number = arena.addMixedPage(budget: &budget) else { return }
+        evacuate(&self)
+        waitForPlaces()
+        arena.releaseIfEmpty(page: number, budget: &budget)
+    }
+
+    /// Moves an entry out of a page that is being evacuated; returns its new place, or `nil` if it fits nowhere.
+    mutating func move(_ reference: EntryReference, _ fingerprint: KeyFingerprint) -> EntryReference? {
+        let sizeClass = SizeClasses.granules(forByteCount: arena.placeByteCount(of: reference))
+        guard let place = arena.takePlace(ofClass: sizeClass) else { return nil }
         let (location, number) = (location(of: reference, fingerprint), arena.pageNumber(of: reference))
-        let place = arena.takePlace(ofClass: arena.sizeClass(ofPage: number))
         location.entry.copy(to: arena.entry(at: place), marks: location.entry.marks)
         location.bucket.replace(at: location.lane, with: place)
         arena.noteEnd(of: location.entry, at: place)

@@ -58,7 +58,7 @@ struct ShardSettings: Sendable {
         return count
     }
 
-    /// About five hundred pages to a shard: with fewer, the half-empty last pages of many classes would waste too much memory.
+    /// About five hundred pages to a shard: with fewer, the half-empty last pages of the uniform classes would waste too much memory.
     private static func pageByteCount(limitInBytes: Int) -> Int {
         var size = 4_096
         while size < 65_536, size * 2 <= limitInBytes / 512 { size *= 2 }
