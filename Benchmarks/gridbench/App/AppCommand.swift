@@ -99,6 +99,7 @@ struct AppCommand {
         let member = try GridCache(options: options)
         try await member.waitUntilReady()
         try await workload.fill(through: member)
+        try await SlotWarmUp.run(through: member)
         try await Task.sleep(for: .seconds(13))
         try await measureCalls("eight processes", at: [member, member, member]) { group.processorTime }
         try group.checkRunning()
@@ -181,7 +182,9 @@ struct AppCommand {
             $0 = standard
         }
         try await workload.fill(through: cluster.members[0])
-        if count > 1 { try await Task.sleep(for: .seconds(13)) }
+        guard count > 1 else { return cluster }
+        try await SlotWarmUp.run(through: cluster.members[0])
+        try await Task.sleep(for: .seconds(13))
         return cluster
     }
 

@@ -49,12 +49,13 @@ struct Comparison {
             ClientWorkload(keyCount: keyCount, seed: seed))
     }
 
-    /// Writes all keys, and as many counters if a load needs them.
+    /// Writes all keys, as many counters if a load needs them, and then every slot.
     private func fill(_ group: ServerGroup, through routing: Routing) throws(CommandProblem) {
         let needsCounters = options.loads.contains(where: \.operation.usesCounters)
         let writes: [ClientOperation] = needsCounters ? [.set, .setCounter] : [.set]
         for write in writes { try clients(routing).fill(with: write) }
-        try group.waitForCopies(ofKeys: keyCount * writes.count)
+        try SlotWarmUp.run(through: routing)
+        try group.waitForCopies(ofKeys: keyCount * writes.count + SlotWarmUp.keys.count)
         print("\(try group.program()): \(group.residentByteCount >> 20) MiB in all processes")
     }
 
