@@ -166,6 +166,19 @@ extension ProgramDescription {
             ] + comparison(defaultLoads: "set-p16,get-p16"),
             "Make the comparison of 'shapes' for growing numbers of nodes and keys."),
         CommandDescription(
+            "traffic",
+            [
+                CommandOption(
+                    "--patterns", "NAME,...",
+                    "Any of \(TrafficPattern.all.map(\.name).joined(separator: ", ")) and \(MixedSizes.name) (default: all)."
+                ),
+                CommandOption(
+                    "--milliseconds", "N", "How long each server gets each pattern (default: 1,000)."),
+                CommandOption("--memory", "MIB", "Memory limit for \(MixedSizes.name) (default: 256)."),
+            ] + comparison(defaultLoads: "").suffix(3),
+            "Compare gridcached with Valkey under pipelines on one key, transactions, scripts and values of mixed sizes."
+        ),
+        CommandDescription(
             "rebalance",
             [
                 CommandOption("--keys", "N", "Number of keys (default: 20,000,000)."),

@@ -106,6 +106,9 @@ final class ServerUnderTest {
     /// The memory that nobody else uses.
     var residentByteCount: Int { byteCount(inStatusField: "RssAnon:") }
 
+    /// The resident memory, its program and libraries included.
+    var mappedResidentByteCount: Int { byteCount(inStatusField: "VmRSS:") }
+
     /// The most memory that it has had resident, its program included.
     var peakResidentByteCount: Int { byteCount(inStatusField: "VmHWM:") }
 

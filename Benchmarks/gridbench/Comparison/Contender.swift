@@ -15,7 +15,7 @@ struct Contender {
 
     static let clientCount = 50
     /// How long after the last reply CPU still counts, so that asynchronous replication is included.
-    private static let trailingSeconds = 0.3
+    static let trailingSeconds = 0.3
 
     let name: String
     private let group: ServerGroup

@@ -177,6 +177,8 @@ struct ServerGroup {
 
     var residentByteCount: Int { servers.map(\.residentByteCount).reduce(0, +) }
 
+    var mappedResidentByteCount: Int { servers.map(\.mappedResidentByteCount).reduce(0, +) }
+
     /// The name and version of the program.
     func program() throws(CommandProblem) -> String {
         let fields = try Self.fields(of: servers[0])

@@ -10,8 +10,13 @@ struct ServerOptions {
     let nodePath: String
     let peerPath: String
 
-    init(_ arguments: ParsedCommand, largestValueByteCount: Int = 4_096) throws(CommandProblem) {
-        valueByteCount = try arguments.number("--bytes", in: 1...largestValueByteCount) ?? 100
+    /// `largestValueByteCount` is `nil` for a command without `--bytes`.
+    init(_ arguments: ParsedCommand, largestValueByteCount: Int? = 4_096) throws(CommandProblem) {
+        let size =
+            if let largestValueByteCount {
+                try arguments.number("--bytes", in: 1...largestValueByteCount)
+            } else { Int?.none }
+        valueByteCount = size ?? 100
         threadCount = try arguments.number("--threads", in: 0...64) ?? 0
         nodePath =
             if let path = arguments["--gridcached"] { path } else {
