@@ -60,8 +60,7 @@ struct ForwardingRoute {
         for node in candidates {
             let address = ownership.addresses[Int(node)]
             let isOutOfReach =
-                node != ownership.localIndex
-                && (node == avoided || rpc.isSilent(address, at: now) || rpc.isUnreachable(address, at: now))
+                node != ownership.localIndex && (node == avoided || !rpc.mayAnswer(address, at: now))
             guard isOutOfReach || !passedOver.isEmpty && passedOver.contains(tag(of: node)) else {
                 return Choice(node: node, skipped: skipped)
             }

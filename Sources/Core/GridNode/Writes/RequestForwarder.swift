@@ -378,8 +378,7 @@ struct RequestForwarder: ~Copyable {
     ) -> UInt16? {
         guard let owner = ownership.nearestOwner(of: forwarded.slot) else { return nil }
         guard owner != ownership.localIndex else { return owner }
-        let address = ownership.addresses[Int(owner)]
-        let isReached = !rpc.isSilent(address, at: now) && !rpc.isUnreachable(address, at: now)
+        let isReached = rpc.mayAnswer(ownership.addresses[Int(owner)], at: now)
         return isReached && rpc.member(owner, of: ownership, supports: .zones) ? owner : nil
     }
 
