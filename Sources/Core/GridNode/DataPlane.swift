@@ -368,7 +368,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
                         || options.isWatched && !ownership.owns(request.fingerprint.slot)
                 }
             } else {
-                options.wantsInvalidation = options.isWatched
+                options.wantsInvalidation =
+                    options.isWatched && !request.isBlindWrite && !ownership.owns(request.fingerprint.slot)
                 if _slowPath(rpc.spansZones), case .update(let rule, let concern) = request.action {
                     near = NearRoute.of(
                         rule, concern, key: key, request.fingerprint, under: ownership, at: replica, now.wall)

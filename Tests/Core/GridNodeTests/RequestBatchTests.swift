@@ -45,6 +45,45 @@ struct RequestBatchTests {
         #expect(cluster.held(keys[2], at: 0) == "v")
     }
 
+    @Test("A local write keeps only requests for its own key out of batches", arguments: [1, 2])
+    func localWrite(entry: Int) {
+        let tag = String(decoding: keys(1)[0], as: UTF8.self)
+        let (written, others) = (bytes("{\(tag)}"), keys(3) + (0..<3).map { bytes("{\(tag)}\($0)") })
+        cluster.wire.stations[entry].onEffects = nil
+        _ = cluster.write("41", written, .local, at: entry)
+
+        for key in others { _ = cluster.begin(incrementing(key), at: entry) }
+        _ = cluster.begin(incrementing(written), at: entry)
+        cluster.sendRequestBatches(at: entry)
+
+        #expect(sentCount(at: entry) <= 2)
+        #expect(others.allSatisfy { cluster.held($0, at: 0) == "1" })
+        #expect(cluster.held(written, at: 0) != "1")
+    }
+
+    @Test("Conditional changes of the concern local go in one message")
+    func localConcern() {
+        for key in keys(4) {
+            let update = EntryUpdate(key: key, value: .edit(.add(1)), expiry: .keep)
+            _ = cluster.begin(.update(update, concern: .local), at: 2)
+        }
+        cluster.sendRequestBatches(at: 2)
+
+        #expect(sentCount(at: 2) == 1)
+        #expect(keys(4).allSatisfy { cluster.held($0, at: 0) == "1" })
+    }
+
+    @Test("A watcher of changes keeps no plain write out of batches")
+    func watcher() {
+        let subscription = cluster.replicas[2].changeWatch.subscribe { _ in }
+        defer { cluster.replicas[2].changeWatch.cancel(subscription) }
+
+        for key in keys(4) { _ = cluster.begin(setting(key, to: "v"), at: 2) }
+        cluster.sendRequestBatches(at: 2)
+
+        #expect(sentCount(at: 2) == 1)
+    }
+
     @Test("An entry node that owns the key holds its write when it is told of it")
     func ownWrite() {
         let keys = keys(2)

@@ -130,33 +130,33 @@ struct RequestBatcher: ~Copyable {
         case .read(.owners(let level), _):
             guard case .one = level else { return false }
             return !replica.owns(request.fingerprint.slot)
-        case .read(.primary, _):
-            return isNear || !replica.recentWrites.hasUnordered(at: wall) || !mayOvertake(readOf: key)
-        case .read(.ordered, _):
+        case .read(.primary, _), .read(.ordered, _):
             break
         case .script(_, let concern):
-            guard concern == .one else { return false }
+            guard !concern.demandsOwners else { return false }
         case .update(let rule, let concern):
-            guard concern == .one || rule.isRead,
+            // Under the concern `local`, only a change that does not depend on the entry bypasses the primary.
+            guard concern == .one || rule.isRead || concern == .local && !rule.isUnconditional,
                 rule.labelling != .leasing || !replica.waits.isAwaited(key),
                 !rule.operates || replica.collections.isOpen && !replica.waits.isAwaited(key),
                 operandByteCount <= replica.store.maximumValueByteCount(forKey: key)
             else { return false }
         }
-        return isNear || !replica.recentWrites.hasUnordered(at: wall)
+        return isNear || !replica.recentWrites.hasUnordered(in: request.fingerprint.slot, at: wall)
+            || !mayOvertake(request, key: key, at: wall)
     }
 
     /// Whether a `local` write or a stand-in's write of the key may still be on its way to the primary, from
     /// any owner or from here.
     @inline(never)
-    private func mayOvertake(readOf key: Span<UInt8>) -> Bool {
-        let ownership = replica.ownership
-        guard !ownership.proximity.spansZones, replica.recentWrites.byteCount == 0,
-            let primary = ownership.table.primary(of: KeySlot(of: key))
-        else {
-            return true
-        }
-        return ownership.outboxes[Int(primary)]?.isSending([UInt8](copying: key)) ?? false
+    private mutating func mayOvertake(_ request: KeyRequest, key: Span<UInt8>, at wall: WallTime) -> Bool {
+        let (ownership, writes, fingerprint) = (replica.ownership, replica.recentWrites, request.fingerprint)
+        guard let primary = ownership.table.primary(of: fingerprint.slot) else { return true }
+        let isAtAnotherOwner =
+            ownership.proximity.spansZones
+            ? writes.requirement(ofKey: key, fingerprint, at: replica, wall) != .nothing
+            : !request.isUpdate && writes.exactVersion(of: fingerprint, at: wall) != nil
+        return isAtAnotherOwner || ownership.outboxes[Int(primary)]?.isSending([UInt8](copying: key)) == true
     }
 
     /// Sends the batches that are open.

@@ -147,7 +147,7 @@ struct ReadCoordinator: ~Copyable {
         }
         let first = operation.start()
         read.operation = operation
-        if replica.recentWrites.hasUnordered(at: now.wall) {
+        if replica.recentWrites.hasUnordered(in: slot, at: now.wall) {
             read.carried = ownership.otherOwners(of: slot)
                 .compactMap { ownership.outboxes[Int($0)]?.carriedForm(of: query.key) }
                 .filter { $0.metadata.version.origin == replica.origin }

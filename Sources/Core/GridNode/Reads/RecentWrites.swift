@@ -25,7 +25,8 @@ final class RecentWrites: Sendable {
     private let places = InlineArray<1_024, Atomic<UInt64>> { _ in Atomic(0) }
     private let keys: WrittenKeys
     private let byKey = Atomic(false)
-    private let unorderedEnd = Atomic<UInt64>(0)
+    /// For each bucket of slots, the wall-clock millisecond until which an unordered write may be in an outbox.
+    private let unorderedEnds = InlineArray<1_024, Atomic<UInt64>> { _ in Atomic(0) }
     private let overdueEnd = Atomic<UInt64>(0)
     private let removals = Atomic<UInt64>(0)
 
@@ -67,8 +68,12 @@ final class RecentWrites: Sendable {
 
     /// The version of a recent write, if it was noted by key.
     func exactVersion(ofKey key: [UInt8], at replica: Replica, _ wall: WallTime) -> Version? {
+        keys.byteCount > 0 ? exactVersion(of: replica.fingerprint(of: key.span), at: wall) : nil
+    }
+
+    func exactVersion(of key: KeyFingerprint, at wall: WallTime) -> Version? {
         guard keys.byteCount > 0 else { return nil }
-        let version = keys.version(for: replica.fingerprint(of: key.span).hash)
+        let version = keys.version(for: key.hash)
         return version > bound(at: wall) && !version.standsForLoss ? version : nil
     }
 
@@ -128,10 +133,13 @@ final class RecentWrites: Sendable {
     func noteOverdue(until end: Instant) { overdueEnd.max(end.nanoseconds, ordering: .relaxed) }
 
     /// Records a write that the primary has not stamped, such as one of concern `local`, and that reaches it through an outbox.
-    func noteUnordered(at wall: WallTime) {
-        unorderedEnd.store((wall + Self.lifetime).milliseconds, ordering: .relaxed)
+    func noteUnordered(in slot: KeySlot, at wall: WallTime) {
+        unorderedEnds[Int(slot.index) % unorderedEnds.count].store(
+            (wall + Self.lifetime).milliseconds, ordering: .relaxed)
     }
 
-    /// Whether such a write may still be in an outbox.
-    func hasUnordered(at wall: WallTime) -> Bool { wall.milliseconds < unorderedEnd.load(ordering: .relaxed) }
+    /// Whether such a write to the slot may still be in an outbox; if so, the caller has to check its key.
+    func hasUnordered(in slot: KeySlot, at wall: WallTime) -> Bool {
+        wall.milliseconds < unorderedEnds[Int(slot.index) % unorderedEnds.count].load(ordering: .relaxed)
+    }
 }

@@ -204,7 +204,7 @@ package struct Executor: Sendable {
 
     @inline(never)
     private func noteOwnWrite(in slot: KeySlot, mayRemove: Bool, isOrdered: Bool, at wall: WallTime) {
-        if !isOrdered { replica.recentWrites.noteUnordered(at: wall) }
+        if !isOrdered { replica.recentWrites.noteUnordered(in: slot, at: wall) }
         // The slot may just have moved to another member; reads then have to go to its primary.
         replica.recentWrites.noteWrite(
             in: slot, isCovered: replica.owns(slot) || replica.recentWrites.isByKey, mayRemove: mayRemove,

@@ -130,8 +130,8 @@ struct AnswerAdoption {
                 let version = decided.version(atStep: step)
             else { continue }
             replica.recentWrites.note(version, for: replica.fingerprint(of: key.span), at: wall)
-            // This keeps reads out of request batches, whose replies are not compared with the version.
-            replica.recentWrites.noteUnordered(at: wall)
+            // This keeps reads of the key out of request batches, whose replies are not compared with the version.
+            replica.recentWrites.noteUnordered(in: forwarded.slot, at: wall)
         }
     }
 
@@ -143,7 +143,9 @@ struct AnswerAdoption {
         }
         guard case .decided(let decided, let copies) = answer, operation.isUpdate else { return }
         // A later request must not overtake the write on its way from the near owner to the primary.
-        if forwarded.options.nearFloor != nil { replica.recentWrites.noteUnordered(at: wall) }
+        if forwarded.options.nearFloor != nil {
+            replica.recentWrites.noteUnordered(in: forwarded.slot, at: wall)
+        }
         for step in 0..<operation.stepCount {
             guard let update = operation.update(atStep: step), !update.isRead else { continue }
             let key = update.key

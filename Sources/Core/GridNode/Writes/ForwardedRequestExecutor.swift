@@ -146,7 +146,9 @@ struct ForwardedRequestExecutor: Sendable {
         }
         switch forwarded.operation {
         case .update(let update):
-            if !executionGuard.isOrdered, !update.isRead { replica.recentWrites.noteUnordered(at: now.wall) }
+            if !executionGuard.isOrdered, !update.isRead {
+                replica.recentWrites.noteUnordered(in: forwarded.slot, at: now.wall)
+            }
             return try decide(update, at: now.wall, executionGuard)
         case .transaction(let transaction):
             let isValidated =

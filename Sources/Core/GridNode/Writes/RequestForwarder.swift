@@ -189,7 +189,9 @@ struct RequestForwarder: ~Copyable {
             !forwarded.hasSlot(where: { ownership.ordering.primary(of: $0) != node })
         {
             guard node != ownership.localIndex else { return .decide(forwarded) }
-            let hasRelay = replica.recentWrites.hasUnordered(at: now.wall) && ownership.proximity.spansZones
+            let hasRelay =
+                ownership.proximity.spansZones
+                && forwarded.hasSlot { replica.recentWrites.hasUnordered(in: $0, at: now.wall) }
             if joint != nil, !hasRelay, rpc.mayAnswer(ownership.addresses[Int(node)], at: now) {
                 let choice = ForwardingRoute.Choice(node: node, skipped: [])
                 return send(
@@ -414,7 +416,7 @@ struct RequestForwarder: ~Copyable {
     private func relay(for forwarded: borrowing ForwardedRequest, in ownership: Ownership, at now: Moment)
         -> UInt16?
     {
-        guard forwarded.isForUser, replica.recentWrites.hasUnordered(at: now.wall),
+        guard forwarded.isForUser, replica.recentWrites.hasUnordered(in: forwarded.slot, at: now.wall),
             !forwarded.options.insists,
             let owner = ownership.nearerOwner(of: forwarded.slot), owner != ownership.localIndex
         else { return nil }
@@ -532,7 +534,8 @@ struct RequestForwarder: ~Copyable {
     private func wouldOvertake(_ forwarded: inout ForwardedRequest, at outbox: Outbox?, at now: Moment)
         -> Bool
     {
-        guard replica.recentWrites.hasUnordered(at: now.wall), let outbox,
+        guard forwarded.hasSlot(where: { replica.recentWrites.hasUnordered(in: $0, at: now.wall) }),
+            let outbox,
             now.instant < forwarded.beganAt + configuration.failoverTimeout,
             forwarded.operation.keys.contains(where: outbox.isSending)
         else { return false }

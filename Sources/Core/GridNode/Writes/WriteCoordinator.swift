@@ -105,7 +105,7 @@ struct WriteCoordinator: ~Copyable {
         let directWrite = replica.directWrites.begin()
         defer { replica.directWrites.end(directWrite) }
         let write = try replica.accept(update, at: now.wall)
-        replica.recentWrites.noteUnordered(at: now.wall)
+        replica.recentWrites.noteUnordered(in: forwarded.slot, at: now.wall)
         let key = update.key
         try replica.replicate(write, key: key.span, to: write.owners, waking: &rpc.effects.wokenOutboxes)
         proceed(

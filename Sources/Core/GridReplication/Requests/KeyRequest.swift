@@ -29,6 +29,9 @@ package struct KeyRequest: Sendable {
         case .script: true
         }
     }
+
+    /// Whether it replaces the entry, whatever that is.
+    package var isBlindWrite: Bool { if case .update(let rule, _) = action { rule.isBlind } else { false } }
 }
 
 /// Begins a request, whose answer is to come with `ticket`, or returns `false` if it has no room for it.
