@@ -76,6 +76,7 @@ internal import Synchronization
     @safe @exclusivity(unchecked) package var outputBuffers = OutputBufferPool()
     /// Divides the loop's time among its clients; it may be replaced before the loop is started.
     @safe @exclusivity(unchecked) package var ration = ClientRation(within: nil)
+    let handshakes = HandshakeTurns()
 
     /// The size of the buffer that all streams of a loop receive into.
     package static let readBufferByteCount = 64 * 1024

@@ -21,6 +21,11 @@ private import GridDeterminism
     private let loop: EventLoop
     @safe @exclusivity(unchecked) private var isReading = false
     @safe @exclusivity(unchecked) private var client = ClientRation.Client()
+    /// Cleared at the first input after the TLS handshake, or on a connection without TLS.
+    @safe @exclusivity(unchecked) private var mayBeInHandshake = true
+    /// Whether input waits for the loop's ``HandshakeTurns``; the socket is not polled for more meanwhile.
+    private var awaitsTurn = false
+    private var hasHadTurn = false
     /// Whether the stream is to be notified when the socket becomes writable.
     @safe @exclusivity(unchecked) private(set) var isWaitingForRoom = false
 
@@ -47,7 +52,7 @@ private import GridDeterminism
     }
 
     override func detachOwner() {
-        (isReading, isWaitingForRoom) = (false, false)
+        (isReading, isWaitingForRoom, awaitsTurn) = (false, false, false)
         cgrid_descriptor_close(descriptor)
     }
 
@@ -107,6 +112,25 @@ private import GridDeterminism
         }
     }
 
+    /// Leaves the input to the ``HandshakeTurns`` if it belongs to a handshake; returns whether it does.
+    @inline(never)
+    private func queuesHandshake() -> Bool {
+        mayBeInHandshake = stream.encryption?.session.isEstablished == false
+        guard mayBeInHandshake, isReading, !awaitsTurn else { return mayBeInHandshake }
+        awaitsTurn = true
+        watch()
+        loop.handshakes.add(self, isUrgent: hasHadTurn || stream.readByteLimit != nil, on: loop)
+        return true
+    }
+
+    /// Reads the handshake input that has waited, unless the socket has been closed.
+    func takeTurn() {
+        guard exchange(&awaitsTurn, with: false) else { return }
+        hasHadTurn = true
+        watch()
+        _ = read(upTo: stream.readByteLimit ?? ClientRation.frugalByteCount)
+    }
+
     // MARK: Writing
 
     /// Sends what the operating system takes at once.
@@ -136,7 +160,9 @@ private import GridDeterminism
 
     @inline(never)
     private func watch() {
-        let events = (isReading ? UV_READABLE.rawValue : 0) | (isWaitingForRoom ? UV_WRITABLE.rawValue : 0)
+        let events =
+            (isReading && !awaitsTurn ? UV_READABLE.rawValue : 0)
+            | (isWaitingForRoom ? UV_WRITABLE.rawValue : 0)
         // Fails only when another handle watches the same descriptor.
         _ = unsafe uv_poll_start(poll, Int32(events)) { handle, _, events in
             // This avoids a retain and a release, which are two atomic operations.
@@ -149,7 +175,10 @@ private import GridDeterminism
     @inline(always)
     private func handle(_ events: UInt32) {
         if _slowPath(events != UV_READABLE.rawValue) { endWaiting() }
-        if events != UV_WRITABLE.rawValue, let byteCount = admitInput(), read(upTo: byteCount) { readOn() }
+        guard events != UV_WRITABLE.rawValue, _fastPath(!mayBeInHandshake) || !queuesHandshake() else {
+            return
+        }
+        if let byteCount = admitInput(), read(upTo: byteCount) { readOn() }
     }
 
     @inline(__always)
