@@ -34,6 +34,11 @@ struct LocalWrites {
         if call.mayRemove { pendingRemovalCount += 1 }
     }
 
+    /// A call has been given back without any effect.
+    mutating func withdraw(_ call: ClientCall) {
+        if call.mayRemove { pendingRemovalCount -= 1 }
+    }
+
     /// A call has ended; `ceiling` is later than any stamp that it has got or may still get.
     mutating func end(
         _ call: ClientCall, with reply: ClientCall.Reply, at node: Int, during span: Range<KeyEvent.Point>,

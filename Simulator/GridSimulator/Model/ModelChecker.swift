@@ -115,6 +115,17 @@ final class ModelChecker {
         }
     }
 
+    /// The node has given a call back without executing it.
+    func withdraw(_ ticket: Ticket, in world: World) {
+        for (key, _) in ticket.keys {
+            suspendAfterFault(key, at: world.now)
+            localWrites[key].withdraw(ticket.call)
+            let verdicts = models[key].end(
+                nil, begunAt: ticket.begin, isChange: ticket.call.isChange, at: world.now)
+            for verdict in verdicts { world.inspector.report(verdict, about: "key-\(key)", in: world) }
+        }
+    }
+
     private func keys(of call: ClientCall) -> [Int] {
         switch call {
         case .request(_, let keys): keys

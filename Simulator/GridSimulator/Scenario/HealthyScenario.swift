@@ -65,6 +65,7 @@ struct HealthyScenario {
         sequences.pause = .milliseconds(15) * sequences.clientCount
         if chance.next(below: 2) == 0 { sequences.flushInterval = .seconds(4) }
         if chance.next(below: 2) == 0 { sequences.listingInterval = .seconds(3) }
+        sequences.pipelineClientCount = 2
         workload.sequences = sequences
         scenario.workload = workload
     }

@@ -80,6 +80,7 @@ extension Scenario {
         sequences.pause = .milliseconds(400)
         sequences.flushInterval = .seconds(10)
         sequences.listingInterval = .seconds(10)
+        sequences.pipelineClientCount = 2
         workload.sequences = sequences
     }
 

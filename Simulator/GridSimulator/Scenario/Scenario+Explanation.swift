@@ -176,6 +176,8 @@ extension Sequences {
                 + "each about every \(pause.spelling).",
             localPercentage > 0
                 ? "\(localPercentage)% of their requests are local writes that they read back." : nil,
+            pipelineClientCount > 0
+                ? "\(pipelineClientCount) further clients send pipelines on one key." : nil,
             flushInterval.map { "They flush about every \($0.spelling)." },
             listingInterval.map { "They list all keys about every \($0.spelling)." },
         ].compactMap(\.self)

@@ -80,6 +80,18 @@ struct SequenceClient {
         }
     }
 
+    /// The requests of a pipeline on one key, and the number of that key.
+    mutating func nextPipeline(at wall: WallTime) -> (requests: [CacheRequest], key: Int) {
+        (key, knownVersion) = (chance.next(below: sequences.keyCount), nil)
+        let (name, onlyEdits) = (keys[workload.keyCount + key], chance.next(below: 2) == 0)
+        let requests = (0..<2 + chance.next(below: 12)).map { _ -> CacheRequest in
+            guard chance.next(below: 4) > 0 else { return .read(key: name, level: .one) }
+            let edit = EntryUpdate(key: name, value: edit(of: key), expiry: .keep)
+            return .update(onlyEdits ? edit : update(of: key, at: wall), concern: .one)
+        }
+        return (requests, workload.keyCount + key)
+    }
+
     /// Whether this request is one of those that all clients together make every `interval`.
     private mutating func isDue(_ interval: Duration?) -> Bool {
         guard let interval else { return false }

@@ -15,6 +15,8 @@ package struct Sequences: Hashable, Sendable {
     package var listingInterval: Duration?
     /// How many of a hundred requests are writes of concern `local`, each of which is read back at once.
     package var localPercentage = 0
+    /// How many further clients send pipelines on one of these keys; see ``PipelineClient``.
+    package var pipelineClientCount = 0
 
     package init() {}
 
@@ -38,6 +40,10 @@ package struct Sequences: Hashable, Sendable {
             "local_percent", \.localPercentage, .percentage,
             "Share of their requests that set, set with tags or delete with the concern `local`; the same node "
                 + "is then asked for the key at once."),
+        Field(
+            "pipeline_clients", \.pipelineClientCount, .count(in: 0...1_000),
+            "Number of further clients that send a pipeline of requests on one of these keys through one node."
+        ),
     ]
 }
 

@@ -126,6 +126,7 @@ package final class World {
         clients = WorkloadClient.all(of: scenario, random: random)
         for client in clients { scheduleNextRequest(of: client) }
         sequences.start(in: self)
+        PipelineClient.startAll(in: self)
         scenario.workload.loaders?.start(in: self)
         scenario.workload.collections?.start(in: self)
         schedule(at: now + Self.observationInterval) { $0.observe() }

@@ -84,6 +84,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let slotClaims = Capabilities(rawValue: 8_589_934_592)
     /// The member pings when it waits for a delayed acknowledgement, so that one may be delayed for longer.
     package static let prompts = Capabilities(rawValue: 17_179_869_184)
+    /// Requests in a batch that are executed only if the one before them is.
+    package static let requestChains = Capabilities(rawValue: 34_359_738_368)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -92,6 +94,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
         .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
-        .watchDeadlines, .messageBatches, .jointTransactions, .slotClaims, .prompts,
+        .watchDeadlines, .messageBatches, .jointTransactions, .slotClaims, .prompts, .requestChains,
     ]
 }

@@ -326,6 +326,14 @@ package struct DataPlane: ~Copyable, LinkOwner {
         at now: Moment,
         into effects: inout DataPlaneEffects
     ) {
+        guard !request.isFollower else {
+            let isTaken =
+                overload == nil
+                && batcher.extendChain(request, key: key, operand: operand, named: name, at: now)
+            if isTaken { return rpc.statistics.remoteOperationCount += 1 }
+            return effects.completed.append(CompletedOperation(operation: name, answer: .deferred))
+        }
+        batcher.endChain()
         let begun = begin(
             request, key: key, operand: operand, SingleRequest.Options(), named: name, at: now, into: &effects
         ) { ([UInt8](copying: key), [UInt8](copying: operand)) }

@@ -178,9 +178,11 @@ struct RequestBatchTests {
             .read(.owners(.one), .whole), .read(.ordered, .whole),
             .update(UpdateRule(.overwrite(offset: 3)), .one),
         ]
-        for action in actions {
+        for (index, action) in (actions + actions).enumerated() {
+            var request = KeyRequest(action, cluster.replicas[0].fingerprint(of: key.span))
+            if index >= actions.count { request.chainPlace = .follower }
             batch.append(
-                KeyRequest(action, cluster.replicas[0].fingerprint(of: key.span)), key: key.span,
+                request, key: key.span,
                 operand: key.span,
                 named: OperationID(rawValue: 0), wantsCopy: true)
         }

@@ -36,6 +36,55 @@ struct PipelineTests {
         #expect(harness.keysUnderWay == ["a", "a", "b", "c", "d"])
     }
 
+    @Test("An update takes the later commands of its key along")
+    func chains() {
+        harness.takesChains = true
+
+        harness.pipeline((0..<50).flatMap { ["SADD a \($0)", "INCR b", "EXPIRE a 9"] } + ["GET b"])
+
+        #expect(harness.chains.map(\.count) == [100, 51])
+    }
+
+    @Test("Few followers are offered while they are all deferred")
+    func vainFollowers() {
+        harness.takesChains = true
+        harness.pipeline(Array(repeating: "INCR a", count: 200))
+
+        _ = harness.answerChain(at: 0, count: 1)
+
+        #expect(harness.chains.map(\.count) == [2])
+    }
+
+    @Test("Memcached stores, reads and deletes are under way together, and each is answered in its own way")
+    func memcached() {
+        var configuration = SessionConfiguration.untimed
+        configuration.dialect = .memcached
+        let harness = SessionHarness(configuration: configuration)
+        (harness.replica, harness.takesChains) = (replica, true)
+        let lines = "set a 5 0 1 noreply|x|get a b|add a 0 0 1|y|set b 0 0 1|z|delete a|incr a 1|"
+
+        _ = harness.send(Array(lines.replacing("|", with: "\r\n").utf8))
+        let counts = harness.chains.map(\.count)
+        var replies = ""
+        for _ in 0..<9 where !harness.chains.isEmpty { replies += harness.answerChain(at: 0) }
+
+        #expect(counts == [4, 1])
+        #expect(
+            replies.replacing("\r\n", with: "|") == "VALUE a 5 1|x|END|NOT_STORED|STORED|DELETED|NOT_FOUND|")
+    }
+
+    @Test("The request line of HTTP is no pipelined memcached read")
+    func memcachedHTTP() {
+        var configuration = SessionConfiguration.untimed
+        configuration.dialect = .memcached
+        let harness = SessionHarness(configuration: configuration)
+        harness.replica = replica
+
+        harness.sendRaw("GET /a HTTP/1.1\r\nset a 0 0 1\r\nx\r\n")
+
+        #expect(harness.isAborted && harness.requests.isEmpty)
+    }
+
     @Test("A postponed change is offered again before the next one of its key")
     func postponedChange() {
         harness.pipeline(["INCR a", "SET a 7", "GET a"])
@@ -109,8 +158,9 @@ struct PipelineTests {
 
     @Test(
         "In whatever order answers come, the replies are those of one command after the other",
-        arguments: 1...20 as ClosedRange<UInt64>)
-    func anyOrder(seed: UInt64) {
+        arguments: 1...20 as ClosedRange<UInt64>, [false, true])
+    func anyOrder(seed: UInt64, takesChains: Bool) {
+        harness.takesChains = takesChains
         var random = SeededRandom(seed: seed)
         let forms = [
             "GET K", "SET K 7", "INCR K", "APPEND K 1", "DEL K L", "MGET K L K", "MSET K 1 L 2", "EXISTS K",
@@ -127,7 +177,7 @@ struct PipelineTests {
         }
         let sequential = SessionHarness()
 
-        let replies = harness.pipeline(lines) + harness.drain { random.next(below: $0) }
+        let replies = harness.pipeline(lines) + harness.drain(by: &random)
 
         #expect(replies == lines.map(sequential.command).joined())
     }

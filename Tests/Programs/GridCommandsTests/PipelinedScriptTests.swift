@@ -47,6 +47,16 @@ struct PipelinedScriptTests {
         #expect(client.drain { $0 - 1 } == "+OK\r\n:6\r\n")
     }
 
+    @Test("After a script that may use other keys, only commands for its own key go with it")
+    func confinement() {
+        client.takesChains = true
+        let script = "EVAL \(Self.incrementOfArgument) 1 a a"
+
+        client.pipeline([script, script, "GET a", "GET b", "GET a"])
+
+        #expect(client.chains.map(\.count) == [3])
+    }
+
     @Test("A script sees what an earlier one did to a key that it had not declared")
     func undeclaredKey() {
         client.pipeline([
@@ -99,8 +109,9 @@ struct PipelinedScriptTests {
 
     @Test(
         "In whatever order answers come, the replies are those of one command after the other",
-        arguments: 1...12 as ClosedRange<UInt64>)
-    func anyOrder(seed: UInt64) throws {
+        arguments: 1...12 as ClosedRange<UInt64>, [false, true])
+    func anyOrder(seed: UInt64, takesChains: Bool) throws {
+        client.takesChains = takesChains
         var random = SeededRandom(seed: seed)
         // Without an interpreter the primary declines every script.
         if seed.isMultiple(of: 4) { node.replica.clients.scriptRunner = nil }
@@ -113,12 +124,13 @@ struct PipelinedScriptTests {
         ]
         let lines = (0..<200).map { _ in
             forms[random.next(below: forms.count)].split(separator: " ")
-                .map { $0 == "K" ? "{t}\(random.next(below: 6))" : String($0) }.joined(separator: " ")
+                .map { $0 == "K" ? "{t}\(random.next(below: takesChains ? 2 : 6))" : String($0) }.joined(
+                    separator: " ")
         }
         let (direct, sequential) = (try LoneNode(), try LoneNode().connect())
         direct.facilities.hostScripts(.untimed)
 
-        let replies = client.pipeline(lines) + client.drain { random.next(below: $0) }
+        let replies = client.pipeline(lines) + client.drain(by: &random)
 
         let expected = lines.map(sequential.command).joined()
         #expect(replies == expected)

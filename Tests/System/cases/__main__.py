@@ -20,6 +20,7 @@ from Tests.System.cases import (
     messages,
     notices,
     overload,
+    pipelines,
     reads_after_notices,
     replicas,
     scripts,
@@ -38,6 +39,8 @@ CASES = {
     for case in (
         commands.write_beside_edit,
         commands.expiry_in_pipeline,
+        pipelines.pipeline_on_few_keys,
+        pipelines.pipeline_with_paused_primary,
         commands.tag_rights,
         commands.script_clock,
         scripts.script_on_hot_key,

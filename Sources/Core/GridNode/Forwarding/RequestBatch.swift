@@ -19,6 +19,8 @@ import GridWire
 /// for all of it, or 1 and two offsets in 64 bits each. Those of an update are the update without its key,
 /// those of a script the script as bytes, and that of ``Task/nearFloor`` is a version. An ordered read also
 /// finds what the primary has evicted. A script is answered like a transaction that runs it.
+///
+/// The reply to the last follower of a ``RequestChain`` is followed by a ``Copy``, which stands for those that the followers' replies lack.
 struct RequestBatch: Sendable {
     /// The numbers are part of the protocol.
     enum Task: UInt8, Sendable {
@@ -36,6 +38,8 @@ struct RequestBatch: Sendable {
         case copyAtPrimary = 9
         /// Not a request of its own: it carries the ``ForwardedRequestOptions/nearFloor`` of the request that follows.
         case nearFloor = 10
+        /// Not a request of its own: the request that follows is executed only if the previous one has been.
+        case follower = 11
 
         var wantsInvalidation: Bool { self == .copyAtOwner || self == .copyAtPrimary }
 
@@ -120,6 +124,11 @@ struct RequestBatch: Sendable {
         assert(!isFull, "a batch of \(items.count) requests and \(byteCount) bytes takes no more")
         keys.write(UInt16(key.count))
         keys.writeBytes(key)
+        if request.isFollower {
+            let task: Task = .follower
+            fields.write(task.rawValue)
+            capabilities.insert(.requestChains)
+        }
         let task: Task
         var operandByteCount = 0
         switch request.action {
@@ -153,6 +162,17 @@ struct RequestBatch: Sendable {
                 operand: end - operandByteCount..<end))
         isFull = items.count == Self.maximumCount || keyEnd + end >= Self.maximumByteCount
     }
+
+    /// Whether there is room for a follower, and the last request is for its key.
+    func takesFollower(forKey key: Span<UInt8>) -> Bool {
+        guard !isFull, let last = items.last?.key, last.count == key.count else { return false }
+        let bytes = keys.span
+        for index in key.indices where key[index] != bytes[last.lowerBound + index] { return false }
+        return true
+    }
+
+    /// Whether the request at `index` has a follower.
+    func isFollowed(at index: Int) -> Bool { index + 1 < items.count && items[index + 1].request.isFollower }
 
     /// Forgets the requests, and keeps the memory.
     mutating func removeAll() {

@@ -60,13 +60,20 @@ struct RequestBatchReplies {
             return .declined
         case (.postponed, _):
             let byteCount = try reader.readCount(of: "value", maximum: Int(UInt32.max))
-            return item.request.size.isUnknown ? .postponed(byteCount: byteCount) : .declined
+            return item.request.size.isUnknown && !item.request.isFollower
+                ? .postponed(byteCount: byteCount) : .declined
         case (.nothing, .read):
             if item.ticket != 0 { adoption.replica.nearCache.keep(.missing, forKey: key, item.ticket) }
-            return isWanted ? .told(.missing) : .unfinished(.read(nil, marks: []))
+            return isWanted || item.request.isFollower ? .told(.missing) : .unfinished(.read(nil, marks: []))
         case (.held, .read), (.part, .read):
             let byteCount = tag == .part ? try reader.readCount(of: "value", maximum: Int(UInt32.max)) : nil
             let form = try reader.readStoredForm()
+            // A follower cannot be read again, since later ones have been executed. The primary has checked its expiry and age.
+            if item.request.isFollower {
+                return .told(
+                    adoption.replica.answer(from: form, ofKey: key, at: askedAt).asPart(
+                        ofByteCount: byteCount))
+            }
             let awaitsFences = !item.task.isOwnerRead
             guard isTrusted,
                 !adoption.isOvertaken(
@@ -112,6 +119,35 @@ struct RequestBatchReplies {
             break
         }
         throw .invalidValue(field: "batched reply", value: UInt64(tag.rawValue))
+    }
+
+    /// Reads and merges the copy that comes after the reply to the last follower of a chain.
+    func readChainCopy(
+        _ reader: inout WireReader, after item: RequestBatch.Item, key: Span<UInt8>, operand: Span<UInt8>,
+        at wall: WallTime
+    ) throws(WireError) {
+        let slot = item.request.fingerprint.slot
+        // The copy is whole, so it needs no base version.
+        _ = try readCopy(&reader, ofKey: key, in: slot, operand, merges: adoption.merges(slot), at: wall)
+    }
+
+    /// Reads the replies to a chain that has left the batch; a request that was not executed is ``CacheAnswer/deferred``.
+    mutating func readLate(
+        _ reader: inout WireReader, to chain: Range<Int>, of batch: RequestBatch, at wall: WallTime
+    ) throws(WireError) -> [CacheAnswer] {
+        let (keys, fields) = (batch.keys, batch.fields)
+        var answers: [CacheAnswer] = []
+        for item in batch.items[chain] {
+            let (key, operand) = (keys.span.extracting(item.key), fields.span.extracting(item.operand))
+            switch try read(&reader, to: item, key: key, operand: operand, isWanted: false, at: wall) {
+            case .told(let answer), .unfinished(.decided(let answer, _), _): answers.append(answer)
+            case .declined, .postponed, .unfinished: answers.append(.deferred)
+            }
+            if answers.count == chain.count {
+                try readChainCopy(&reader, after: item, key: key, operand: operand, at: wall)
+            }
+        }
+        return answers
     }
 
     /// The version that a write has made or found, taken from its answer or else from the copy that follows the answer.

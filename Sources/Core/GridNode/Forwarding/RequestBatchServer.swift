@@ -10,7 +10,7 @@ import GridWire
 ///
 /// The replies wait while ``SharedPolls`` asks about keys that this node may have evicted. The server postpones requests for
 /// which it has no time or room. It declines any other that it cannot answer at once, and the sender repeats that as a
-/// ``SingleRequest``.
+/// ``SingleRequest``. In a ``RequestChain`` it then declines all followers too.
 struct RequestBatchServer: ~Copyable {
     /// A batch whose replies are complete except for those that wait for ``SharedPolls``.
     struct Unfinished: Sendable {
@@ -41,6 +41,11 @@ struct RequestBatchServer: ~Copyable {
     private var decidedByteCount = 0
     /// How much longer the values in `replies` become when the sender expands them.
     private var savedByteCount = 0
+    /// Whether the latest request has been executed, so that a follower may be.
+    private var hasExecuted = false
+    private var isServingFollower = false
+    /// The latest write of the followers whose replies leave the copy to the end of their chain.
+    private var owedCopy: (version: Version, isOperand: Bool)?
 
     private var replica: Replica { executor.replica }
 
@@ -65,6 +70,7 @@ struct RequestBatchServer: ~Copyable {
         // A malformed batch may have left requests behind.
         if !polled.items.isEmpty { polled.removeAll() }
         (marks, hasToldMarks, savedByteCount) = (replica.historyCheck.marks, false, 0)
+        (hasExecuted, owedCopy) = (false, nil)
         lateAt = postponement.lateTime(of: message, at: now)
         while count > 0 {
             // The requests before may have been costly, in this message or in others that came with it.
@@ -165,8 +171,13 @@ struct RequestBatchServer: ~Copyable {
     ) throws(WireError) {
         var task: RequestBatch.Task = try reader.readTag("batched request")
         let start = replies.count
-        var isWelcome = start < Self.maximumByteCount && !key.isEmpty
+        if task == .follower, !isServingFollower {
+            return try serveFollower(
+                key, fingerprint, &reader, updatingWith: executionGuard, from: link, over: &rpc, at: wall)
+        }
+        var isWelcome = start < Self.maximumByteCount && !key.isEmpty && (hasExecuted || !isServingFollower)
         var (isAnswered, isNear) = (false, false)
+        hasExecuted = false
         if _slowPath(task == .nearFloor) {
             let floor = try reader.readVersion()
             (task, isNear) = (try reader.readTag("batched request"), true)
@@ -177,7 +188,7 @@ struct RequestBatchServer: ~Copyable {
             isWelcome = isWelcome && readiness == .ready
         }
         switch task {
-        case .nearFloor:
+        case .nearFloor, .follower:
             throw .invalidValue(field: "batched request", value: UInt64(task.rawValue))
         case .readAtOwner, .readAtPrimary, .orderedRead, .copyAtOwner, .copyAtPrimary:
             let part = try reader.readValuePart()
@@ -249,6 +260,8 @@ struct RequestBatchServer: ~Copyable {
                     return
                 }
                 let made = task.wantsCopy ? outcome.writes.first : nil
+                // Without answers, the script has yet to run at the entry node.
+                defer { hasExecuted = outcome.answers != nil }
                 return write(
                     .decided(outcome.answers), copying: made?.version, made?.delta, ofKey: key,
                     in: fingerprint.slot)
@@ -257,6 +270,31 @@ struct RequestBatchServer: ~Copyable {
             }
         }
         if !isAnswered { replies.write(RequestBatch.Reply.declined.rawValue) }
+    }
+
+    /// Serves a follower; after the last one it writes the copy that their replies have left out.
+    @inline(never)
+    private mutating func serveFollower(
+        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ reader: inout WireReader,
+        updatingWith executionGuard: ExecutionGuard?, from link: LinkID, over rpc: inout PeerRPC,
+        at wall: WallTime
+    ) throws(WireError) {
+        isServingFollower = true
+        defer { isServingFollower = false }
+        owedCopy?.isOperand = false
+        try serve(key, fingerprint, &reader, updatingWith: executionGuard, from: link, over: &rpc, at: wall)
+        var ahead = reader
+        let next: RequestBatch.Task? =
+            ahead.remainingByteCount > 0 ? try ahead.readTag("batched request") : nil
+        guard next != .follower else { return }
+        guard let (version, isOperand) = owedCopy.take() else {
+            return replies.write(RequestBatch.Copy.none.rawValue)
+        }
+        EntryNodeCopy.visit(
+            version, nil, ofKey: key, in: fingerprint.slot, isOperand: isOperand, from: replica.store
+        ) {
+            write($0, $1, stored: $2)
+        }
     }
 
     /// Returns `false`, having written no reply, when the read is declined.
@@ -268,6 +306,13 @@ struct RequestBatchServer: ~Copyable {
         var withheldByteCount = 0
         let result = executor.read(key, fingerprint, from: source, part: part, at: wall) {
             metadata, stored, wholeByteCount in
+            // The entry node cannot read a follower again, so it gets nothing that it might have to reject.
+            if _slowPath(isServingFollower) {
+                guard metadata.isLive(at: wall) else {
+                    return replies.write(RequestBatch.Reply.nothing.rawValue)
+                }
+                if !marks.isEmpty, executor.replica.historyCheck.isOld(metadata.version, at: wall) { return }
+            }
             let byteCount = metadata.readerByteCount(storedByteCount: stored.count)
             if _slowPath(byteCount > (isLate ? 0 : RequestPostponement.smallByteCount)) {
                 guard !isLate, start + savedByteCount + byteCount <= Self.maximumByteCount,
@@ -294,7 +339,8 @@ struct RequestBatchServer: ~Copyable {
             replies.truncate(to: start)
             hasToldMarks = hadToldMarks
         }
-        return replies.count > start
+        hasExecuted = replies.count > start
+        return hasExecuted
     }
 
     private var mayBePostponed: Bool {
@@ -368,10 +414,26 @@ struct RequestBatchServer: ~Copyable {
         defer { decidedByteCount = replies.count &- start }
         replies.write(RequestBatch.Reply.decided.rawValue)
         replies.write(UpdateAnswer.decided(answer))
+        hasExecuted = true
         guard let version else { return replies.write(RequestBatch.Copy.none.rawValue) }
-        EntryNodeCopy.visit(version, delta, ofKey: key, in: slot, isOperand: isOperand, from: replica.store) {
-            write($0, $1, stored: $2)
+        if owedCopy == nil {
+            EntryNodeCopy.visit(
+                version, delta, ofKey: key, in: slot, isOperand: isOperand, from: replica.store
+            ) {
+                copy, metadata, stored in
+                // Of a chain's whole copies only the last is needed. Patches and deltas each build on the one before.
+                if isServingFollower, copy.isWhole(metadata, stored),
+                    stored.count <= RequestBatch.maximumByteCount
+                {
+                    owedCopy = (version, isOperand)
+                } else {
+                    write(copy, metadata, stored: stored)
+                }
+            }
         }
+        guard owedCopy != nil else { return }
+        owedCopy = (version, isOperand)
+        replies.write(RequestBatch.Copy.none.rawValue)
     }
 
     private mutating func write(_ copy: EntryNodeCopy, _ metadata: EntryMetadata, stored: Span<UInt8>) {
@@ -383,5 +445,12 @@ struct RequestBatchServer: ~Copyable {
             return replies.write(delta)
         }
         replies.writeStoredForm(metadata: metadata, stored: stored)
+    }
+}
+
+extension EntryNodeCopy {
+    /// Whether the copy can be merged without an earlier version.
+    fileprivate func isWhole(_ metadata: EntryMetadata, _ stored: Span<UInt8>) -> Bool {
+        if case .delta = self { false } else { !metadata.isCollection || !CollectionExtent.isPatch(stored) }
     }
 }

@@ -13,7 +13,7 @@ import GridWire
 /// Normally the batcher keeps only the batch, and reuses its buffers. A declined request starts again as a ``SingleRequest``. If
 /// the member stalls or the connection is lost, reads that any owner may answer are hedged, and the ``WriteCoordinator`` adopts
 /// the other requests as if each had been sent on its own. A member that is merely busy keeps getting batches, since single
-/// requests would cost both sides several times as much.
+/// requests would cost both sides several times as much. Requests of one client for one key travel as a ``RequestChain``.
 struct RequestBatcher: ~Copyable {
     typealias Key = GenerationalTable<Pending>.Key
 
@@ -38,6 +38,8 @@ struct RequestBatcher: ~Copyable {
         case hedged
         /// The ``WriteCoordinator`` has adopted it, and expects its answer under this key.
         case adopted(PeerRequest.Key)
+        /// It is a follower, and has left with the first request of its chain.
+        case accompanying
     }
 
     private enum Task: Sendable {
@@ -53,6 +55,8 @@ struct RequestBatcher: ~Copyable {
     private var open: [Pending] = []
     /// For each member index, the position that its latest batch had in ``open``.
     private var positions: [Int] = []
+    /// The position in ``open`` of the batch that ends with a chain which takes followers, and whether its first request writes.
+    private var chain: (position: Int, beginsWithWrite: Bool)?
     private var sent = GenerationalTable<Pending>()
     private var spares: [RequestBatch] = []
     private var timetable = Timetable<(key: Key, task: Task)>()
@@ -90,8 +94,15 @@ struct RequestBatcher: ~Copyable {
             isEligible(request, key: key, operandByteCount: operand.count, isNear: near != nil, at: now.wall)
         else { return false }
         var index = Int(node) < positions.count ? positions[Int(node)] : .max
+        var followerCount = 0
+        if case .first(let wanted) = request.chainPlace, near == nil,
+            ownership.capabilities[Int(node)].contains(.requestChains)
+        {
+            followerCount = Int(wanted)
+        }
         if index >= open.count || open[index].node != node || open[index].ownership !== ownership
             || open[index].batch.isFull
+            || followerCount > 0 && open[index].batch.items.count + followerCount >= RequestBatch.maximumCount
         {
             if open.isEmpty { effects.hasOpenRequestBatches = true }
             index = open.count
@@ -103,14 +114,43 @@ struct RequestBatcher: ~Copyable {
                     beganAt: now.instant))
         }
         if let floor = near?.floor { open[index].batch.append(nearFloor: floor) }
-        var wantsCopy = replica.owns(slot)
+        if followerCount > 0 { chain = (index, request.isWrite) }
+        append(request, key: key, operand: operand, named: id, ticket: ticket, to: index)
+        return true
+    }
+
+    /// Takes a follower of the request that was taken last; returns `false` when that or one in between is not in an open batch.
+    mutating func extendChain(
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID, at now: Moment
+    ) -> Bool {
+        var request = request
+        if case .read(.owners(.one), let part) = request.action { request.action = .read(.primary, part) }
+        // A first request that only reads is simply repeated, and must not then see the write of a follower.
+        guard let taken = chain.take(), taken.beginsWithWrite || !request.isWrite,
+            open[taken.position].batch.takesFollower(forKey: key),
+            isEligible(request, key: key, operandByteCount: operand.count, isNear: false, at: now.wall)
+        else { return false }
+        chain = taken
+        append(request, key: key, operand: operand, named: id, ticket: 0, to: taken.position)
+        return true
+    }
+
+    /// Takes no more followers for the latest chain.
+    @inline(__always)
+    mutating func endChain() { chain = nil }
+
+    @inline(__always)
+    private mutating func append(
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID,
+        ticket: NearCache.Ticket, to index: Int
+    ) {
+        var wantsCopy = replica.owns(request.fingerprint.slot)
         if _slowPath(replica.recentWrites.isByKey), case .update(let rule, _) = request.action {
             wantsCopy = wantsCopy || rule.hidesVersion
         }
         open[index].batch.append(
             request, key: key, operand: operand, named: id, wantsCopy: wantsCopy, ticket: ticket)
         count += 1
-        return true
     }
 
     /// Whether a request can travel in a batch, which carries no ``ForwardedRequestOptions``.
@@ -164,6 +204,7 @@ struct RequestBatcher: ~Copyable {
         _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) {
+        endChain()
         open.reverse()
         while var pending = open.popLast() {
             let key = sent.insert(Pending(batch: RequestBatch(), ownership: .none, node: 0, beganAt: .zero))
@@ -229,7 +270,7 @@ struct RequestBatcher: ~Copyable {
         var index = 0
         do throws(WireError) {
             try complete(
-                pending, from: &index, &reader, clock: header.clock, &reads, &writes, over: &rpc, at: now)
+                &pending, from: &index, &reader, clock: header.clock, &reads, &writes, over: &rpc, at: now)
         } catch {
             fail(&pending, from: index, wasSent: true, &reads, &writes, over: &rpc, at: now)
             throw error
@@ -243,7 +284,7 @@ struct RequestBatcher: ~Copyable {
     }
 
     private mutating func complete(
-        _ pending: borrowing Pending, from index: inout Int, _ reader: inout WireReader,
+        _ pending: inout Pending, from index: inout Int, _ reader: inout WireReader,
         clock: HybridTimestamp,
         _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
         at now: Moment
@@ -252,14 +293,38 @@ struct RequestBatcher: ~Copyable {
         let (items, keys, fields) = (
             pending.batch.items, pending.batch.keys, pending.batch.fields
         )
+        // The writes of the current chain whose new entry this node lacks.
+        var unmerged: [(index: Int, answer: CacheAnswer)] = []
+        defer {
+            if !unmerged.isEmpty {
+                fetchCopy(for: &unmerged, of: pending, clock, &writes, over: &rpc, at: now)
+            }
+        }
         while index < items.count {
             if index.isMultiple(of: PrefetchGroup.count) {
                 replies.prefetch(for: items.span.extracting(droppingFirst: index))
             }
+            let isFollowed = index + 1 < items.count && items[index + 1].request.isFollower
+            if isFollowed, !pending.fates.isEmpty, case .adopted(let request) = pending.fates[index] {
+                let chain = RequestChain(at: index, in: pending.batch)
+                guard writes.withdraw(request, over: &rpc) else {
+                    let answers = try replies.readLate(
+                        &reader, to: chain.range, of: pending.batch, at: now.wall)
+                    writes.receive(
+                        chain.lateAnswer(from: answers), clock: clock, to: request, over: &rpc, at: now)
+                    index = chain.range.upperBound
+                    continue
+                }
+                for member in chain.range { pending.fates[member] = .batched }
+                count += chain.range.count
+            }
             let (item, fate) = (items[index], pending.fates.isEmpty ? .batched : pending.fates[index])
+            let (key, operand) = (keys.span.extracting(item.key), fields.span.extracting(item.operand))
             let outcome = try replies.read(
-                &reader, to: item, key: keys.span.extracting(item.key),
-                operand: fields.span.extracting(item.operand), isWanted: fate == .batched, at: now.wall)
+                &reader, to: item, key: key, operand: operand, isWanted: fate == .batched, at: now.wall)
+            if item.request.isFollower, !isFollowed {
+                try replies.readChainCopy(&reader, after: item, key: key, operand: operand, at: now.wall)
+            }
             switch (consume outcome, fate) {
             case (.told(let answer), .batched):
                 count -= 1
@@ -270,8 +335,10 @@ struct RequestBatcher: ~Copyable {
                 count -= 1
                 rpc.postpone(item.id, as: RequestSize(byteCount: byteCount))
             case (.unfinished(let answer, _), .batched):
-                let request = handoff(index, of: pending, &writes, over: &rpc, at: now)
-                writes.receive(answer, clock: clock, to: request, over: &rpc, at: now)
+                guard case .decided(let decided, _) = answer else {
+                    preconditionFailure("a read that its user waits for is unfinished")
+                }
+                unmerged.append((index, decided))
             case (.unfinished(let answer, let isMerged), .adopted(let request)):
                 writes.receive(answer, isMerged: isMerged, clock: clock, to: request, over: &rpc, at: now)
             case (.postponed(let byteCount), .adopted(let request)) where writes.withdraw(request, over: &rpc):
@@ -279,11 +346,33 @@ struct RequestBatcher: ~Copyable {
             case (.declined, .adopted(let request)), (.told, .adopted(let request)),
                 (.postponed, .adopted(let request)):
                 writes.receive(.again, clock: clock, to: request, over: &rpc, at: now)
-            case (_, .hedged):
+            case (_, .hedged), (_, .accompanying):
                 break
+            }
+            if !unmerged.isEmpty, !isFollowed {
+                fetchCopy(for: &unmerged, of: pending, clock, &writes, over: &rpc, at: now)
             }
             index += 1
         }
+    }
+
+    /// Has the ``WriteCoordinator`` fetch the entry that the last of some writes of one key has made, and then answer them all.
+    private mutating func fetchCopy(
+        for unmerged: inout [(index: Int, answer: CacheAnswer)], of pending: borrowing Pending,
+        _ clock: HybridTimestamp, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
+    ) {
+        count -= unmerged.count
+        let (last, items) = (unmerged.removeLast(), pending.batch.items)
+        var forwarded = pending.batch.single(at: last.index, since: pending.beganAt).forwarded(configuration)
+        if !unmerged.isEmpty {
+            forwarded.companions = RequestChain.Companions(
+                executed: exchange(&unmerged, with: []).map {
+                    CompletedOperation(operation: items[$0.index].id, answer: $0.answer)
+                })
+        }
+        let request = writes.adopt(
+            forwarded, sentTo: pending.node, in: pending.ownership, pending.attempt, over: &rpc, at: now)
+        writes.receive(.decided(last.answer), clock: clock, to: request, over: &rpc, at: now)
     }
 
     /// Handles a batch that will get no answer; `wasSent` tells whether it may have been executed nonetheless.
@@ -386,6 +475,14 @@ struct RequestBatcher: ~Copyable {
         _ pending: inout Pending, from start: Int, wasSent: Bool, _ reads: inout ReadCoordinator,
         _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
     ) {
+        if !wasSent, pending.fates.isEmpty {
+            pending.fates = Array(repeating: .batched, count: pending.batch.items.count)
+        }
+        for index in start..<pending.batch.items.count
+        where !wasSent && pending.fates[index] == .batched && pending.batch.items[index].request.isFollower {
+            pending.fates[index] = .accompanying
+            begin(index, of: pending, &reads, &writes, over: &rpc, at: now)
+        }
         release(&pending, from: start, only: nil, &reads, &writes, over: &rpc, at: now)
         for case .adopted(let request) in pending.fates[start...] {
             if case .write(let question) = rpc.take(request)?.purpose {
@@ -408,30 +505,42 @@ struct RequestBatcher: ~Copyable {
                 pending.fates[index] = .hedged
                 begin(index, of: pending, isHedge: true, &reads, &writes, over: &rpc, at: now)
             } else {
-                pending.fates[index] = .adopted(handoff(index, of: pending, &writes, over: &rpc, at: now))
+                handoff(index, of: &pending, &writes, over: &rpc, at: now)
             }
         }
     }
 
+    /// Gives a request to the ``WriteCoordinator``, together with the followers that are still in the batch.
     private mutating func handoff(
-        _ index: Int, of pending: borrowing Pending, _ writes: inout WriteCoordinator,
-        over rpc: inout PeerRPC,
+        _ index: Int, of pending: inout Pending, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
         at now: Moment
-    ) -> PeerRequest.Key {
-        count -= 1
-        return writes.adopt(
-            pending.batch.single(at: index, since: pending.beganAt).forwarded(configuration),
-            sentTo: pending.node,
-            in: pending.ownership, pending.attempt, over: &rpc, at: now)
+    ) {
+        let forwarded: ForwardedRequest
+        if pending.batch.isFollowed(at: index), pending.fates[index + 1] == .batched {
+            let chain = RequestChain(at: index, in: pending.batch)
+            let member = pending.ownership.table.members[Int(pending.node)].id
+            forwarded = chain.retry(since: pending.beganAt, silent: member, configuration)
+            for follower in chain.range.dropFirst() { pending.fates[follower] = .accompanying }
+            count -= chain.range.count
+        } else {
+            forwarded = pending.batch.single(at: index, since: pending.beganAt).forwarded(configuration)
+            count -= 1
+        }
+        pending.fates[index] = .adopted(
+            writes.adopt(
+                forwarded, sentTo: pending.node, in: pending.ownership, pending.attempt, over: &rpc, at: now))
     }
 
-    /// Starts a request of the batch again as a ``SingleRequest``; it must not have changed anything yet.
+    /// Starts a request of the batch again as a ``SingleRequest``, or gives a follower back to its caller; it must not have changed anything yet.
     private mutating func begin(
         _ index: Int, of pending: borrowing Pending, isHedge: Bool = false,
         _ reads: inout ReadCoordinator,
         _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
     ) {
         count -= 1
+        guard !pending.batch.items[index].request.isFollower else {
+            return rpc.postpone(pending.batch.items[index].id, as: .unknown)
+        }
         let single = pending.batch.single(at: index, since: pending.beganAt)
         do throws(OperationFailure) {
             try single.begin(

@@ -33,6 +33,7 @@ struct ForwardedRequest: Sendable {
     var division: DividedRequests.Key?
     /// Entries from other owners that a full store holds beyond its memory limit until the request ends.
     var borrowed: [(key: [UInt8], version: Version)] = []
+    var companions: RequestChain.Companions?
 
     init(
         _ operation: KeyOperation, _ concern: WriteConcern, for client: Client,

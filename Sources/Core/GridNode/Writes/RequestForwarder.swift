@@ -48,6 +48,9 @@ struct RequestForwarder: ~Copyable {
         /// The history with which a share of the request begins; see ``DividedRequests``.
         var ofShare: History { History(peerClock: peerClock, cutOff: cutOff) }
 
+        /// Records that an idempotent write may have been executed before it became this request.
+        mutating func noteRepetition() { isRepeated = true }
+
         /// The doubt that applies to the request: the sender's, which is the earlier one, or else this node's.
         func doubt(inheriting options: ForwardedRequestOptions) -> ForwardedRequestOptions.Doubt? {
             options.doubt ?? doubt

@@ -437,7 +437,11 @@ struct WriteCoordinator: ~Copyable {
                 if case .read = forwarded.operation { return degradedReads.append(forwarded) }
                 preconditionFailure("the change of a user ended with \(answer)")
             }
-            rpc.complete(id, with: forwarded.division.map { divided.end($0, with: told) } ?? told)
+            guard let companions = forwarded.companions else {
+                return rpc.complete(id, with: forwarded.division.map { divided.end($0, with: told) } ?? told)
+            }
+            let next = companions.complete(id, with: told, configuration, over: &rpc, at: now.instant)
+            proceed(next.map { .route($0) }, over: &rpc, at: now)
         case .divided(let key, let index):
             var told = AnswerAdoption(replica: replica).adopt(
                 answer, of: forwarded, isDecidedHere: isDecidedHere, at: now.wall)

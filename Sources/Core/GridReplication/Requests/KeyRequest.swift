@@ -12,9 +12,24 @@ package struct KeyRequest: Sendable {
         case script(isReadOnly: Bool, WriteConcern)
     }
 
+    /// The place of a request in a *chain*: requests for one key that are under way together, and take effect in order.
+    ///
+    /// A chain begins with an update, and is offered without any other request in between. Any of its followers may be answered with
+    /// ``CacheAnswer/deferred``, and then so are all behind it.
+    package enum ChainPlace: Hashable, Sendable {
+        case none
+        /// At most `followerCount` requests follow.
+        case first(followerCount: UInt8)
+        case follower
+    }
+
+    /// A chain fits into one request batch.
+    package static var maximumFollowerCount: Int { 127 }
+
     package var action: Action
     package let fingerprint: KeyFingerprint
     package var size = RequestSize.ignored
+    package var chainPlace = ChainPlace.none
 
     package init(_ action: Action, _ fingerprint: KeyFingerprint) {
         self.action = action
@@ -30,8 +45,24 @@ package struct KeyRequest: Sendable {
         }
     }
 
+    package var isFollower: Bool { if case .follower = chainPlace { true } else { false } }
+
+    /// Whether it may change the entry; unlike ``isUpdate``, this is false for a read-only script.
+    package var isWrite: Bool {
+        if case .script(let isReadOnly, _) = action { !isReadOnly } else { isUpdate }
+    }
+
     /// Whether it replaces the entry, whatever that is.
     package var isBlindWrite: Bool { if case .update(let rule, _) = action { rule.isBlind } else { false } }
+}
+
+extension CacheAnswer {
+    /// The answer to a follower in a chain that has had no effect; its caller begins it again once those before it are answered.
+    package static var deferred: CacheAnswer { .failed(.postponed(.unknown)) }
+
+    package var isDeferred: Bool {
+        if case .failed(.postponed(let size)) = self { size.isUnknown } else { false }
+    }
 }
 
 /// Begins a request, whose answer is to come with `ticket`, or returns `false` if it has no room for it.
@@ -65,12 +96,13 @@ extension CacheRequest {
         }
     }
 
-    /// Copies the requests that `feed` offers.
+    /// Copies the requests that `feed` offers, and refuses the followers in a chain, because copies have no order.
     package static func copies(_ feed: (RequestOffer) -> Void) -> [(
         request: CacheRequest, part: ValuePart, ticket: Int
     )] {
         var requests: [(request: CacheRequest, part: ValuePart, ticket: Int)] = []
         feed { request, key, operand, ticket in
+            guard !request.isFollower else { return false }
             let part: ValuePart = if case .read(_, let part) = request.action { part } else { .whole }
             let copy = CacheRequest(
                 request.action, key: [UInt8](copying: key), operand: [UInt8](copying: operand))

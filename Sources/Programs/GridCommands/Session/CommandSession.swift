@@ -157,7 +157,8 @@ package struct CommandSession: ~Copyable {
                 return .deliverOutput
             }
             if !pipeline.isEmpty, followUp == nil {
-                if pipeline.findRequest() { return .dispatch }
+                // While there is input, requests wait for it, because it may contain their followers.
+                if parser.isDrained, pipeline.findRequest() { return .dispatch }
                 if pipeline.hasReply {
                     // Close instead of replying: a client tries another node if disconnected, but may pass an error on to its user.
                     if replica?.acceptsRequests == false, pipeline.isRefused {
@@ -182,7 +183,9 @@ package struct CommandSession: ~Copyable {
                 continue
             }
             if !parser.isDrained {
-                guard slice.hasTime(afterCommands: commandCount, since: now) else { return .needsInput }
+                guard slice.hasTime(afterCommands: commandCount, since: now) else {
+                    return pipeline.nextWait()
+                }
                 if let replica, takeShortRequests(by: replica, at: now) { continue }
             }
             do throws(RESPProtocolError) {
@@ -190,11 +193,11 @@ package struct CommandSession: ~Copyable {
                     if parser.isDrained, pipeline.isEmpty { directByteCount = plainByteCount }
                     pipeline.endBurst()
                     slice.rest()
-                    return .needsInput
+                    return pipeline.nextWait()
                 }
             } catch {
                 // The parser throws the same error again once the pipeline has drained.
-                guard pipeline.isEmpty else { return .needsInput }
+                guard pipeline.isEmpty else { return pipeline.nextWait() }
                 client.latestCommand = CommandPlace()
                 client.write(CommandError(message: error.message))
                 phase = .closing
@@ -204,7 +207,7 @@ package struct CommandSession: ~Copyable {
             if let replica, beginKeyedCommand(by: replica, at: now) { continue }
             guard pipeline.isEmpty else {
                 parser.holdRequest()
-                return .needsInput
+                return pipeline.nextWait()
             }
             if let end = client.pauseEnd(of: parser.request, in: table, at: now)
                 ?? client.throttleEnd(of: parser.request, in: table, at: now)
@@ -234,11 +237,10 @@ package struct CommandSession: ~Copyable {
 
     /// Answers the parser's current request or adds it to the pipeline; returns `false` if the request must run alone.
     private mutating func beginKeyedCommand(by replica: Replica, at now: WallTime) -> Bool {
-        guard var run = KeyedRun(for: client, at: replica, countingIn: tally, at: now),
-            run.takeRequest(of: parser, for: &client, into: &pipeline, waking: &wokenOutboxes)
-        else { return false }
-        commandCount += 1
-        return true
+        let isTaken = pipeline.take(
+            from: parser, for: &client, at: replica, tally, now, waking: &wokenOutboxes)
+        if isTaken { commandCount += 1 }
+        return isTaken
     }
 
     /// Selects the parser limits for the next request, which depend on whether the client has authenticated.

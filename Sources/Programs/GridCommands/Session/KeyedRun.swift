@@ -167,7 +167,11 @@ struct KeyedRun: ~Copyable {
             if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
             return true
         }
-        guard pipeline.hasRoom(forStepCount: command.keyCount(in: request)) else { return false }
+        let keyCount = command.keyCount(in: request)
+        guard pipeline.hasRoom(forStepCount: keyCount), pipeline.admits(fingerprint, keyCount: keyCount)
+        else {
+            return false
+        }
         let action = command.action(for: client)
         pipeline.beginCommand(spelling: spelling)
         _ = forEachKey(of: command, request, fingerprint) { index, fingerprint in
@@ -179,7 +183,8 @@ struct KeyedRun: ~Copyable {
             }
             return true
         }
-        pipeline.endCommand(replying: command.reply, of: place, since: start, spelling: spelling, at: now)
+        pipeline.endCommand(
+            replying: .keyed(command.reply), of: place, since: start, spelling: spelling, at: now)
         client.latestCommand = place
         return true
     }
@@ -198,10 +203,12 @@ struct KeyedRun: ~Copyable {
             Replica.isValid(keyByteCount: asked.keys[0].count),
             let concern = asked.concern(on: asked.keys, for: client)
         else { return false }
-        let (key, call, start) = (asked.keys[0], asked.call, tally.startOfPlainCall(of: place, at: now))
+        let (key, call) = (asked.keys[0], asked.call)
         let keyRequest = KeyRequest(
             .script(isReadOnly: asked.isReadOnly, concern),
             key.count == request.range(at: 3).count ? named : replica.fingerprint(of: key.span))
+        guard pipeline.admits(keyRequest.fingerprint) else { return false }
+        let start = tally.startOfPlainCall(of: place, at: now)
         client.latestCommand = place
         if pipeline.isEmpty,
             let answer = executor.answer(
@@ -222,8 +229,8 @@ struct KeyedRun: ~Copyable {
                 keyRequest, key: key.span, operand: call.span, spelling: spelling, by: executor, at: now,
                 waking: &woken)
         }
-        pipeline.endCommand(replying: nil, of: place, since: start, spelling: spelling, at: now)
-        if !asked.script.usesOnlyFirstKey { pipeline.close() }
+        pipeline.endCommand(replying: .script, of: place, since: start, spelling: spelling, at: now)
+        if !asked.script.usesOnlyFirstKey { pipeline.confine(to: keyRequest.fingerprint) }
         return true
     }
 
@@ -321,5 +328,21 @@ struct KeyedRun: ~Copyable {
             start += groupCount
         }
         return true
+    }
+}
+
+extension Pipeline {
+    /// Answers or adds the request that the parser holds; returns `false`, having done nothing, if it must run alone.
+    @inline(__always)
+    mutating func take(
+        from parser: borrowing RESPParser, for client: inout ClientState, at replica: Replica,
+        _ tally: CommandTally, _ now: WallTime, waking woken: inout [Outbox]
+    ) -> Bool {
+        guard client.configuration.dialect != .memcached else {
+            return MemcachedRun(replica: replica, tally: tally, now: now)
+                .takeRequest(of: parser, for: &client, into: &self, waking: &woken)
+        }
+        guard var run = KeyedRun(for: client, at: replica, countingIn: tally, at: now) else { return false }
+        return run.takeRequest(of: parser, for: &client, into: &self, waking: &woken)
     }
 }

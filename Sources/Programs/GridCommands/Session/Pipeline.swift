@@ -7,20 +7,27 @@ import GridStore
 /// The commands of one client that are under way together, and their requests to the cache.
 ///
 /// Replies keep the order of the commands. A request waits for the earlier ones of its key, unless all of them are reads; so each key
-/// sees its commands in order, whatever is retried or sent to a stand-in.
+/// sees its commands in order, whatever is retried or sent to a stand-in. An update takes the requests that wait for it along as its
+/// followers; see ``GridReplication/KeyRequest/ChainPlace``.
 ///
-/// No command is added after a script that may use undeclared keys. If the primary declines a script, the session runs it.
+/// After a script that may use undeclared keys, only commands for its own key are added. If the primary declines a script, the session runs it.
 ///
 /// Memory is bounded: the number of reads in flight depends on the size of recent values, or on the size that a postponed read has
 /// reported. A value that arrives while too much is buffered for earlier commands is dropped, and read again later.
 struct Pipeline: Sendable {
+    /// How a command's reply is made from its answers.
+    enum Reply: Sendable {
+        case keyed(KeyedCommand.Reply)
+        case script
+        case memcached(MemcachedRun.Reply)
+    }
+
     /// A command whose reply is not written yet.
     private struct Command: Sendable {
         /// The length of the request, and its size in the transcript including keys and operands that were copied separately.
         let byteCount: Int
         let keptByteCount: Int
-        /// `nil` for a script.
-        let reply: KeyedCommand.Reply?
+        let reply: Reply
         let place: CommandPlace
         let beganAt: WallTime
         /// When it began, if its duration is measured.
@@ -41,6 +48,8 @@ struct Pipeline: Sendable {
         var request: KeyRequest
         let isUpdate: Bool
         var state: State
+        /// How far behind this step the next one of its key lies, if that had to wait; otherwise 0.
+        var successorDistance: UInt16 = 0
         var byteCount = 0
         /// The ranges of key and operand, counted from the first byte that the transcript ever held.
         var key = 0..<0
@@ -82,6 +91,10 @@ struct Pipeline: Sendable {
     private var scriptCount = 0
     /// Whether nothing may be added until the pipeline is empty.
     private var isClosed = false
+    /// The hash of the only key for which commands may be added until the pipeline is empty.
+    private var soleHash: UInt64?
+    /// How many followers an update takes: twice as many as were executed last time, so that few are offered in vain.
+    private var followerLimit = KeyRequest.maximumFollowerCount
     /// Whether the driver has refused a request for now; no request is begun or added meanwhile.
     var isThrottled = false
     /// Whether the pipeline uses much lower limits, because the node is short of buffers.
@@ -125,6 +138,11 @@ struct Pipeline: Sendable {
             && heldByteCount < byteLimit
     }
 
+    /// Whether a command for `keyCount` keys, of which this is the first, may be added as far as earlier scripts are concerned.
+    func admits(_ key: KeyFingerprint, keyCount: Int = 1) -> Bool {
+        soleHash.map { $0 == key.hash && keyCount == 1 } ?? true
+    }
+
     var hasRoomForScript: Bool { scriptCount < Self.maximumScriptCount && hasRoom(forStepCount: 1) }
 
     /// Whether a request for the key with this hash has to wait for an earlier one.
@@ -160,13 +178,21 @@ struct Pipeline: Sendable {
         }
         if answers.count == steps.count { answers.append(.missing) }
         if isUpdate { openUpdateCount += 1 }
-        if isBlocked { blockedCount += 1 }
+        if isBlocked { queue(behindLatestOf: request.fingerprint.hash) }
         var request = request
         request.size = .unknown
         let step = Step(
             request: request, isUpdate: isUpdate, state: isBlocked ? .blocked : .ready,
             key: keep(key, spelling: spelling), operand: keep(operand, spelling: spelling))
         steps.append(step)
+    }
+
+    /// Counts the next step as blocked, and makes it the successor of the latest step of its key.
+    private mutating func queue(behindLatestOf hash: UInt64) {
+        blockedCount += 1
+        var index = steps.count - 1
+        while steps[index].hash != hash { index -= 1 }
+        steps[index].successorDistance = UInt16(steps.count - index)
     }
 
     /// Adds a step that has been carried out.
@@ -191,14 +217,14 @@ struct Pipeline: Sendable {
 
     /// Finishes adding a command; `start` is when it began, if its duration is measured.
     mutating func endCommand(
-        replying reply: KeyedCommand.Reply?, of place: CommandPlace, since start: Instant?,
+        replying reply: Reply, of place: CommandPlace, since start: Instant?,
         spelling: Span<UInt8>,
         at now: WallTime
     ) {
         let keptByteCount = transcript.count - adding.byte
         // The bytes count twice, because a second copy travels to the primary.
         heldByteCount += 2 * keptByteCount
-        if case nil = reply { scriptCount += 1 }
+        if case .script = reply { scriptCount += 1 }
         commands.append(
             Command(
                 byteCount: spelling.count, keptByteCount: keptByteCount, reply: reply, place: place,
@@ -206,8 +232,8 @@ struct Pipeline: Sendable {
                 start: start, stepCount: steps.count - adding.step))
     }
 
-    /// Takes no more commands until all have their replies.
-    mutating func close() { isClosed = true }
+    /// Takes commands for no other key until all have their replies.
+    mutating func confine(to key: KeyFingerprint) { soleHash = key.hash }
 
     /// Marks the latest command as the end of a burst: the client has sent nothing after it so far.
     mutating func endBurst() { if !isEmpty { commands[commands.count - 1].endsBurst = true } }
@@ -219,37 +245,75 @@ struct Pipeline: Sendable {
     mutating func findRequest() -> Bool {
         while cursor < steps.count, steps[cursor].state != .ready { cursor += 1 }
         guard cursor < steps.count, !isThrottled else { return false }
-        guard !steps[cursor].isUpdate else { return true }
-        let isFirst = isOfFirstCommand(cursor)
+        return steps[cursor].isUpdate || hasRoomForRead(at: cursor)
+    }
+
+    /// What the session does when it can add no more commands for now.
+    mutating func nextWait() -> SessionStep { findRequest() ? .dispatch : .needsInput }
+
+    @inline(__always)
+    private func hasRoomForRead(at index: Int) -> Bool {
+        let isFirst = isOfFirstCommand(index)
         return sentReadCount * valueByteCount + (isFirst ? 0 : heldByteCount) < byteLimit
             || sentReadCount == 0 && isFirst
     }
 
-    /// Hands over all requests that may be begun, until one is refused.
+    /// Hands over all requests that may be begun, until one is refused; a refused follower just goes on waiting.
     mutating func offerRequests(to begin: RequestOffer) {
         while findRequest() {
-            let step = steps[cursor]
-            guard offer(step, to: begin) else { return isThrottled = true }
-            steps[cursor].state = .sent
-            if !step.isUpdate { sentReadCount += 1 }
+            var index = cursor
+            let followerCount = steps[index].successorDistance == 0 ? 0 : followerCount(of: index)
+            let place: KeyRequest.ChainPlace =
+                followerCount == 0 ? .none : .first(followerCount: UInt8(followerCount))
+            guard offer(index, as: place, to: begin) else { return isThrottled = true }
             cursor &+= 1
+            for _ in 0..<followerCount {
+                index += Int(steps[index].successorDistance)
+                guard steps[index].isUpdate || hasRoomForRead(at: index) else { break }
+                guard offer(index, as: .follower, to: begin) else { return }
+                blockedCount -= 1
+            }
         }
     }
 
+    private func followerCount(of first: Int) -> Int {
+        guard steps[first].isUpdate else { return 0 }
+        var (index, count) = (first, 0)
+        while count < followerLimit, steps[index].successorDistance > 0 {
+            index += Int(steps[index].successorDistance)
+            guard steps[index].state == .blocked else { break }
+            count += 1
+        }
+        return count
+    }
+
     @inline(__always)
-    private func offer(_ step: Step, to begin: RequestOffer) -> Bool {
+    private mutating func offer(_ index: Int, as place: KeyRequest.ChainPlace, to begin: RequestOffer) -> Bool
+    {
+        steps[index].request.chainPlace = place
+        guard offer(steps[index], ticket: firstTicket + index, to: begin) else { return false }
+        steps[index].state = .sent
+        if !steps[index].isUpdate { sentReadCount += 1 }
+        return true
+    }
+
+    @inline(__always)
+    private func offer(_ step: Step, ticket: Int, to begin: RequestOffer) -> Bool {
         let offset = removedTranscriptCount
         let bytes = transcript.span
         return begin(
             step.request, bytes.extracting(step.key.lowerBound - offset..<step.key.upperBound - offset),
-            bytes.extracting(step.operand.lowerBound - offset..<step.operand.upperBound - offset),
-            firstTicket + cursor)
+            bytes.extracting(step.operand.lowerBound - offset..<step.operand.upperBound - offset), ticket)
     }
 
     /// Takes the answer to a request; returns whether there is now a request to begin or a reply to write.
     mutating func receive(_ answer: consuming CacheAnswer, for ticket: Int) -> Bool {
         let (index, byteCount) = (ticket - firstTicket, answer.valueByteCount)
         if !steps[index].isUpdate { sentReadCount -= 1 }
+        if steps[index].request.isFollower {
+            guard !answer.isDeferred else { return takeBack(index) }
+            followerLimit = min(followerLimit + 1, KeyRequest.maximumFollowerCount)
+        }
         if isToBeRepeated(index, answer, byteCount) {
             steps[index].state = .ready
             cursor = min(cursor, index)
@@ -257,6 +321,15 @@ struct Pipeline: Sendable {
         }
         settle(index, answer, byteCount: byteCount)
         return cursor < steps.count || isOfFirstCommand(index)
+    }
+
+    /// Lets a follower that had no effect wait again; returns whether there is now a request to begin.
+    private mutating func takeBack(_ index: Int) -> Bool {
+        followerLimit = max(followerLimit - 1, 1)
+        steps[index].state = .blocked
+        blockedCount += 1
+        unblock(after: index)
+        return cursor < steps.count
     }
 
     @inline(__always)
@@ -289,7 +362,10 @@ struct Pipeline: Sendable {
     private mutating func finish(_ index: Int) {
         steps[index].state = .answered
         if steps[index].isUpdate { openUpdateCount -= 1 }
-        if blockedCount > 0 { unblock(after: index) }
+        guard blockedCount > 0 else { return }
+        // Whatever waits behind an update that is under way goes on waiting.
+        let next = index + Int(steps[index].successorDistance)
+        if steps[next].state != .sent || !steps[next].isUpdate { unblock(after: index) }
     }
 
     @inline(__always)
@@ -302,7 +378,7 @@ struct Pipeline: Sendable {
         guard !steps[index].isUpdate else { return false }
         valueByteCount = max(byteCount, valueByteCount - valueByteCount / 8)
         return heldByteCount + byteCount > 2 * Self.maximumByteCount && byteCount > 0
-            && !isOfFirstCommand(index)
+            && !isOfFirstCommand(index) && !steps[index].request.isFollower
     }
 
     private mutating func unblock(after answered: Int) {
@@ -349,12 +425,15 @@ struct Pipeline: Sendable {
     {
         let command = commands[firstCommand]
         let (range, latest) = (firstStep..<firstStep + command.stepCount, (client.latestCommand, client.now))
-        if case nil = command.reply, let rest = concludeScript(&client) { return rest }
+        if case .script = command.reply, let rest = concludeScript(&client) { return rest }
         (client.latestCommand, client.now) = (command.place, command.beganAt)
         switch command.reply {
-        case .single(let reply): client.write(reply, exchange(&answers[firstStep], with: .missing))
-        case .combined(let reply): client.write(reply, range.map { exchange(&answers[$0], with: .missing) })
-        case nil: scriptCount -= 1
+        case .keyed(.single(let reply)): client.write(reply, exchange(&answers[firstStep], with: .missing))
+        case .keyed(.combined(let reply)):
+            client.write(reply, range.map { exchange(&answers[$0], with: .missing) })
+        case .memcached(let reply):
+            reply.write(range.map { exchange(&answers[$0], with: .missing) }, to: &client)
+        case .script: scriptCount -= 1
         }
         if _slowPath(now > command.beganAt || command.start != nil) {
             countTimedCall(command, of: &client, in: tally, at: now)
@@ -451,7 +530,7 @@ struct Pipeline: Sendable {
         transcript.removeFirst(firstByte)
         removedTranscriptCount += firstByte
         (firstCommand, firstStep, firstByte, removedByteCount) = (0, 0, 0, 0)
-        if isEmpty { isClosed = false }
+        if isEmpty { (isClosed, soleHash) = (false, nil) }
         if isEmpty, steps.capacity > 100 { (commands, steps, answers) = ([], [], []) }
     }
 }

@@ -488,11 +488,13 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         guard trackedKeys.isInUse else {
             return plane.perform(for: self) { session.offerRequests(to: $0) }
         }
+        var isTracked = false
         let tracked = CacheRequest.copies { copy in
             plane.perform(for: self) { begin in
                 session.offerRequests { request, key, operand, ticket in
-                    guard trackedKeys.concerns(key) else { return begin(request, key, operand, ticket) }
-                    return copy(request, key, operand, ticket)
+                    if !request.isFollower { isTracked = trackedKeys.concerns(key) }
+                    return isTracked
+                        ? copy(request, key, operand, ticket) : begin(request, key, operand, ticket)
                 }
             }
         }

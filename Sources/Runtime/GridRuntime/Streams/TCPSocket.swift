@@ -1,6 +1,7 @@
 private import CGridSystem
 internal import CUV
 private import GridDeterminism
+private import GridTLS
 
 /// The descriptor of one TCP connection, which libuv polls for readability and writability.
 ///

@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridReplication
 
 @testable import GridCommands
@@ -17,6 +18,15 @@ extension SessionHarness {
         for _ in 0..<10_000 where !dispatched.isEmpty {
             answerDispatched(at: choose(dispatched.count))
             replies += wait(.zero)
+        }
+        return replies
+    }
+
+    /// Answers what is under way in a random order, and stops chains at random places.
+    func drain(by random: inout SeededRandom) -> String {
+        var replies = drain { random.next(below: $0) }
+        for _ in 0..<10_000 where !chains.isEmpty {
+            replies += answerChain(at: random.next(below: chains.count), count: 1 + random.next(below: 6))
         }
         return replies
     }

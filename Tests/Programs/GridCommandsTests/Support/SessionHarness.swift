@@ -38,6 +38,9 @@ final class SessionHarness {
     var administrativeAnswer: AdministrativeAnswer?
     /// Whether what is dispatched waits for ``answerDispatched(at:)``.
     var holdsAnswers = false
+    /// Whether dispatched requests are taken with their followers, and wait in ``chains``.
+    var takesChains = false
+    private(set) var chains: [[(request: CacheRequest, ticket: Int)]] = []
     private(set) var dispatched: [(request: CacheRequest, ticket: Int)] = []
     /// What the command that is blocked waits for.
     private(set) var blocking: (keys: [[UInt8]], end: WallTime?)?
@@ -107,6 +110,17 @@ final class SessionHarness {
         return String(decoding: run(), as: UTF8.self)
     }
 
+    /// Executes the first `count` requests of a chain, and defers the others; returns everything that the session answers.
+    func answerChain(at index: Int, count: Int = .max) -> String {
+        var count = count
+        for (request, ticket) in chains.remove(at: index) {
+            let answer = count > 0 ? answer(request) : .deferred
+            count = answer == .decided(nil) ? 0 : count - 1
+            _ = session.resume(with: answer, for: ticket)
+        }
+        return wait(.zero)
+    }
+
     private func run() -> [UInt8] {
         var output: [UInt8] = []
         while true {
@@ -118,6 +132,14 @@ final class SessionHarness {
                 movedByteCount += zip(batch, answers).reduce(0) { $0 + $1.0.byteCount + $1.1.valueByteCount }
                 session.client.facilities.keyEvents.note(batch, answers, as: session.events)
                 session.resume(with: answers)
+            case .dispatch where takesChains:
+                session.offerRequests { request, key, operand, ticket in
+                    let copy = CacheRequest(
+                        request.action, key: [UInt8](copying: key), operand: [UInt8](copying: operand))
+                    if !request.isFollower { chains.append([]) }
+                    chains[chains.count - 1].append((copy, ticket))
+                    return true
+                }
             case .dispatch:
                 for (request, _, ticket) in CacheRequest.copies({ session.offerRequests(to: $0) }) {
                     requests.append(request)
