@@ -135,7 +135,8 @@ struct OptimisticTransaction: Sendable {
             return try read(&client)
         }
         var next = self
-        if unusedKeys == nil, guesses, habits.usesUndeclaredKeys(at: client.now) {
+        // A client that tracks keys is told of all declared ones, and so needs their versions.
+        if unusedKeys == nil, guesses, !client.tracksReads, habits.usesUndeclaredKeys(at: client.now) {
             (next.unusedKeys, next.keys) = (keys, [])
         } else if !keys.isEmpty, habits.needsLocks(at: client.now) {
             next.holder = Self.makeHolder(for: client)
