@@ -63,6 +63,17 @@ struct CrossSlotTransactionTests {
         #expect(acts(transaction.receive([granted, granted])) == ["attempt b", "attempt c", "attempt a"])
     }
 
+    @Test("A wait that times out in a long queue is followed by another attempt")
+    func longQueue() {
+        var transaction = transaction()
+        _ = transaction.begin()
+        _ = transaction.receive([granted, granted, busy])
+
+        let next = transaction.receive([.failed(.timedOut(answered: 0, required: 1, silent: []))])
+
+        #expect(acts(next) == ["attempt b", "attempt c", "attempt a"])
+    }
+
     @Test("A transaction whose reads are postponed holds no lock until it tries again")
     func postponement() {
         let swap = EntryUpdate(key: bytes("a"), value: .store([1]), reportsPrevious: true)

@@ -125,7 +125,10 @@ package struct CrossSlotTransaction: Sendable {
         case .locking: return receiveLocks(answers)
         case .looking:
             return .ended(answers.lazy.compactMap(obstacle).first ?? .decided(results(of: answers)))
-        case .waiting: return obstacle(answers[0]).map { release(then: $0) } ?? begin()
+        case .waiting:
+            // The queue for a busy key can be longer than a timeout. If the primary is silent instead, the next attempt shows that.
+            if case .failed(.timedOut) = answers[0] { return begin() }
+            return obstacle(answers[0]).map { release(then: $0) } ?? begin()
         case .yielding: return begin()
         case .finishing: return receiveResults(answers)
         case .releasing(let outcome): return .ended(outcome)
