@@ -215,6 +215,6 @@ def wide_scripts_in_rolling_restart(stage: Stage) -> None:
         return {call('GET', 'total') + 0, call('SCARD', 'seen') - 20000, call('BITCOUNT', 'bits')}"""
     found = client.call("EVAL", totals, 0)
     stage.report(
-        f"{traffic}; counted, added and set: {found} of {len(counts)}",
+        f"{traffic}; counted, added and set: {found!r} of {len(counts)}",
         holds=not traffic.failures and found == [len(set(counts))] * 3,
     )
