@@ -346,3 +346,6 @@ runs:
   - scenario: Simulator/regressions/random-9100180.json
     seed: 9100180
     cause: the simulator let bulk writes overload a slow thread without the back-pressure of a real node
+  - scenario: Simulator/regressions/random-810130.json
+    seed: 810130
+    cause: a bounded read went to a near owner that had yet to receive this node's own write

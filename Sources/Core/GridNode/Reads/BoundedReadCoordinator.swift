@@ -66,7 +66,8 @@ struct BoundedReadCoordinator: ~Copyable {
             Read(
                 id: id, key: key, stamp: replica.latestStamp(before: maximumStaleness, at: now.wall),
                 ownership: ownership, trace: trace,
-                unasked: (ownership.owns(slot) ? [localIndex] : []) + ownership.nearestOwners(of: slot)))
+                unasked: (ownership.owns(slot) ? [localIndex] : [])
+                    + otherOwners(of: key, in: ownership, at: now.wall)))
         timetable.add((read, .expire), at: now.instant + configuration.readTimeout)
         askNextOwner(for: read, over: &rpc, at: now)
     }
@@ -144,6 +145,22 @@ struct BoundedReadCoordinator: ~Copyable {
     }
 
     // MARK: Private
+
+    /// The other owners, nearest first; one that has ordered a recent write of this node comes before them, since they may lack it.
+    private func otherOwners(of key: [UInt8], in ownership: Ownership, at wall: WallTime) -> [UInt16] {
+        let fingerprint = replica.fingerprint(of: key.span)
+        let owners = ownership.nearestOwners(of: fingerprint.slot)
+        var writer = ownership.ordering.primary(of: fingerprint.slot)
+        switch replica.recentWrites.requirement(ofKey: key.span, fingerprint, at: replica, wall) {
+        case .nothing: return owners
+        case .primary: break
+        case .atLeast(let version):
+            writer =
+                owners.first { OriginTag(of: ownership.table.members[Int($0)].id) == version.origin }
+                ?? writer
+        }
+        return owners.filter { $0 == writer } + owners.filter { $0 != writer }
+    }
 
     /// Asks one more owner, and fails the read when no owner is left to ask or to wait for.
     private mutating func askNextOwner(for key: Key, over rpc: inout PeerRPC, at now: Moment) {
