@@ -117,6 +117,7 @@ struct RequestChainTests {
 
         #expect(reads(client.wait(milliseconds: 100)) == ["bc"])
         #expect(client.roundCount == 2)
+        cluster.wire.advance(by: DelayedAcknowledgements.maximumDelay)
         #expect(cluster.leftovers == [0, 0, 0])
     }
 

@@ -226,6 +226,42 @@ struct TransactionCostTests {
         #expect(client.command("HGET token:999 n") == "$1\r\n2\r\n")
     }
 
+    @Test(
+        "A script that fails on an absent value still finds its keys in a few rounds",
+        arguments: ["'GET', key", "'HGET', key, 'n'"])
+    func sumOfUndeclaredKeys(read: String) throws {
+        let client = try node.connectElsewhere()
+        for number in 0..<200 {
+            client.command(read.contains("HGET") ? "HSET k\(number) n 2" : "SET k\(number) 2")
+        }
+        let script =
+            "local sum = 0 for n = 0, 199 do local key = 'k' .. n sum = sum + redis.call(\(read)) end return sum"
+
+        let cost = client.cost { #expect(client.call(["EVAL", script, "0"]) == ":400\r\n") }
+
+        #expect(cost.rounds <= 5)
+    }
+
+    @Test("A script that finds its keys one by one releases its locks in between")
+    func chainOfKeys() throws {
+        let nanoseconds = Atomic<UInt64>(0)
+        let timer = LockTimer {
+            Instant(nanoseconds: nanoseconds.add(20_000_000, ordering: .relaxed).newValue)
+        }
+        let client = try node.connectElsewhere(lockTimer: timer)
+        for number in 0..<20 { client.command("SET k\(number) k\(number + 1)") }
+        let script =
+            "local key = 'k0' for _ = 1, 20 do key = redis.call('GET', key) or key end return redis.call('INCR', key)"
+        client.call(["EVAL", script, "0"])
+        var acts: [SlotTransaction.Locking.Act?] = []
+        client.interference = { if case .transaction(let part, _) = $0 { acts.append(part.locking?.act) } }
+
+        #expect(client.call(["EVAL", script, "0"]) == ":2\r\n")
+        #expect(
+            acts.split(separator: .release).allSatisfy { $0.count { $0 == .take } <= 6 }
+                && acts.contains(.take))
+    }
+
     @Test("After one conflict a script locks its keys before it reads them")
     func conflict() throws {
         let (client, rival) = (try node.connectElsewhere(), node.connect())

@@ -28,6 +28,8 @@ struct OptimisticTransaction: Sendable {
 
     /// The number of conflicts with other writers after which the client gets `BUSY`.
     private static let maximumConflictCount = 100
+    /// So many times in a row a holder may add keys without releasing its locks, however long that takes.
+    private static let uninterruptedGrowthCount = 3
     private static let maximumKeyCount = CrossSlotTransaction.maximumKeyCount
     /// Each conflict counts one extra time for every this many keys, so that large transactions fail sooner.
     private static let keyCountPerConflict = 4_096
@@ -39,6 +41,8 @@ struct OptimisticTransaction: Sendable {
     /// How many of the first keys are read whole; under the others, a long string is read as an outline at first.
     private var wholeKeyCount: Int
     private var guesses = true
+    /// See ``Workspace/guessesZero``.
+    private var guessesZero = false
     /// Runs the commands and writes their replies; it must change no other client state, because each retry calls it again.
     let perform: Performance
     /// What the command waits for if it writes no reply.
@@ -60,6 +64,8 @@ struct OptimisticTransaction: Sendable {
     private var holder: UInt64?
     /// When the round began that has both locked and read the keys; `nil` if they were read in another way.
     private var lockedAt: Instant?
+    /// Since when the locks have been kept while further keys were added, and how often that has happened.
+    private var growth: (start: Instant, count: Int)?
 
     init(
         of keys: [[UInt8]], watching watched: [SlotTransaction.Requirement] = [],
@@ -227,6 +233,7 @@ struct OptimisticTransaction: Sendable {
         if client.facilities.keyEvents.watchesRequests {
             workspace.events = EventJournal(names: client.eventNames)
         }
+        workspace.guessesZero = guesses && guessesZero
         if client.tracksReads { workspace.reads = ReadJournal() }
         var (replies, failure, random) = (
             RESPWriter(version: client.reply.version), CommandError?.none, client.random
@@ -254,6 +261,8 @@ struct OptimisticTransaction: Sendable {
                 (next.guesses, client.scriptNanoseconds) = (false, scriptNanoseconds)
                 script?.script.habits.noteFailureOnGuesses()
             }
+            // A script that has failed on a guess would find only one key in each run, so the next one gets the other guess.
+            if script != nil, replies.isError, !workspace.missingKeys.isEmpty { next.guessesZero.toggle() }
             return try next.learn(workspace.missingKeys, workspace.findings, &client)
         }
         let result = Result(
@@ -316,8 +325,15 @@ struct OptimisticTransaction: Sendable {
             let requests = raised.requests(for: holder)
             return holder == nil ? .proceed(requests, then: learning) : .attempt(requests, then: learning)
         }
-        // An older primary keeps a holder's locks while that waits for further ones, so two holders could wait for each other.
-        guard client.facilities.slotJoining == nil else { return try next.begin(&client) }
+        let timer = client.facilities.lockTimer
+        let (start, count) = growth ?? (lockedAt ?? timer.now(), 0)
+        // An older primary keeps a holder's locks while that waits for further ones, so two holders could wait for each other. And a
+        // script that finds its keys one by one must let other writers in before they time out.
+        let keepsLocks =
+            holder != nil && client.facilities.slotJoining != nil
+            && (count < Self.uninterruptedGrowthCount || timer.trustsLocks(askedForAt: start))
+        next.growth = keepsLocks ? (start, count + 1) : nil
+        guard !keepsLocks else { return try next.begin(&client) }
         return try unlock(&client) { [next] client throws(CommandError) in try next.begin(&client) }
     }
 
@@ -484,4 +500,9 @@ extension CommandError {
         CommandError(
             "CROSSSLOT Keys in request don't hash to the same slot; that needs every member to be upgraded")
     }
+}
+
+extension RESPWriter {
+    /// Whether its first reply is an error.
+    fileprivate var isError: Bool { byteCount > 0 && output[0] == UInt8(ascii: "-") }
 }

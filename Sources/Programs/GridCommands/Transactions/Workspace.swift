@@ -30,6 +30,8 @@ struct Workspace: Sendable {
     private var changeCount: UInt64 = 0
     /// Keys that commands asked for without a copy being there; they are taken to be absent, so that one run finds many.
     private(set) var missingKeys: [[UInt8]] = []
+    /// Whether a missing key is guessed to hold 0, as a string or in every field, for a script that cannot go on without a value.
+    var guessesZero = false
     /// How many more commands may run on guesses; the budget grows with the arguments, keys and elements that the run has seen.
     private var guessCount: Int
     private var usedKeyCount = 0
@@ -178,12 +180,22 @@ struct Workspace: Sendable {
         let index = index(of: key)
         if !copies[index].isChanged { copies[index].isRead = true }
         if part == .whole, !copies[index].load(knowing: &findings) { return nil }
-        guard var entry = copies[index].current else { return .missing }
+        guard var entry = copies[index].current else {
+            let version = Version(timestamp: .zero, origin: OriginTag(rawValue: 0))
+            return holdsZero(at: index)
+                ? .found(FoundEntry(value: Self.zero, version: version, expiry: nil)) : .missing
+        }
         if let byteCount = entry.wholeByteCount {
             entry.value =
                 copies[index].pieces(in: [part.range(inByteCount: byteCount)], knowing: &findings)[0].bytes
         }
         return .found(entry)
+    }
+
+    private static var zero: [UInt8] { Array("0".utf8) }
+
+    private func holdsZero(at index: Int) -> Bool {
+        guessesZero && index >= keys.count - missingKeys.count && !copies[index].isChanged
     }
 
     /// Reads an entry including the elements of a collection; returns `nil` if they have to be fetched first.
@@ -273,6 +285,12 @@ struct Workspace: Sendable {
             copies[index].prepareDraft(of: head.kind, key: keys[index], at: now)
         }
         let limit = maximumValueByteCount
+        if head.code == .get, head.kind == .hash, holdsZero(at: index) {
+            var filling = CollectionOperation(.put, of: .hash)
+            for field in head.items(of: operand.span) { filling = filling.appending(field, Self.zero) }
+            _ = copies[index].draft?.carryOut(
+                filling.bytes, limit: limit, mayDiverge: false, knowing: &findings)
+        }
         guard
             let (result, hasChanged) = copies[index].draft?.carryOut(
                 operand, limit: limit, mayDiverge: mayDiverge, knowing: &findings)
