@@ -121,7 +121,8 @@ extension ProgramDescription {
             "cluster",
             [
                 CommandOption("--seconds", "N", "Duration of each measurement (default: 3)."),
-                CommandOption("--only", "NAME", "Measure only rest, reads, sets, spreading, writes or members."),
+                CommandOption(
+                    "--only", "NAME", "Measure only rest, reads, sets, spreading, writes or members."),
                 CommandOption("--members", "N", "Size of the cluster for 'members' (default: 8 and 24)."),
             ], "Measure real members on loopback: idle cost, remote reads, ordered sets and replication lag."),
         CommandDescription(

@@ -154,7 +154,9 @@ struct Workspace: Sendable {
             && keys.count <= CrossSlotTransaction.maximumKeyCount
     }
 
-    /// Answers as the cache would; `nil` when a primary has to be asked first. Of a read the command needs only `part`.
+    /// Answers as the cache would; `nil` when a primary has to be asked first.
+    ///
+    /// Of a read the command needs only `part`.
     mutating func answer(_ request: CacheRequest, part: ValuePart = .whole) -> CacheAnswer? {
         switch request {
         case .read(let key, _, _), .boundedRead(let key, _): return read(key, part: part)
