@@ -192,20 +192,21 @@ def wide_scripts_in_rolling_restart(stage: Stage) -> None:
     """Scripts change 200 undeclared keys, a large set and a bitmap atomically while nodes are replaced."""
     cluster = stage.cluster()
     entries, others = cluster.nodes[:2], cluster.nodes[2:]
-    client, width, counts = stage.client(entries[0]), stage.vary(200), list[Reply]()
+    client, counts = stage.client(entries[0]), list[Reply]()
+    tokens = [f"token:{n}" for n in range(stage.vary(200))]
     client.perform(("SADD", "seen", f"earlier-{n}") for n in range(20_000))
     client.call("SETBIT", "bits", 8_000_000, 0)
     script = """
         local count = redis.call('INCR', 'total')
-        for n = 1, ARGV[1] do assert(redis.call('HINCRBY', 'token:' .. n, 'count', 1) == count, 'torn') end
+        for _, token in ipairs(ARGV) do assert(redis.call('HINCRBY', token, 'count', 1) == count, 'torn') end
         assert(redis.call('SADD', 'seen', count) == 1 and redis.call('SETBIT', 'bits', count * 97, 1) == 0)
         return count"""
 
     def count(client: RESPClient, *_: object) -> Sequence[Reply]:
-        counts.append(reply := client.call("EVAL", script, 0, width))
+        counts.append(reply := client.call("EVAL", script, 0, *tokens))
         return [reply]
 
-    with Traffic(entries * 2, count, stage.dice, pause=0.05) as traffic:
+    with Traffic(entries * 2, count, stage.dice, pause=0.01) as traffic:
         for node in others:
             cluster.leave(node)
             cluster.join(node.name, stage.binaries)
