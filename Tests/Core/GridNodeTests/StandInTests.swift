@@ -37,14 +37,40 @@ struct StandInTests {
     @Test("A member that is already probing the primary does not start a second wait", arguments: [1, 2])
     func pendingProbe(entry: Int) throws {
         cluster.wire.stations[0].isDeaf = true
-        let operation = cluster.begin(incrementing(key), at: entry)
+        let other = cluster.key(ownedBy: [0, 1], "other")
+        let store = cluster.begin(setting(cluster.key(ownedBy: [0, 1], "blind"), to: "1"), at: entry)
+        let increment = cluster.begin(incrementing(key), at: entry)
         cluster.wire.advance(by: .milliseconds(60))
-        _ = cluster.begin(setting(cluster.key(ownedBy: [0, 1], "other"), to: "1"), at: 3 - entry)
+        _ = cluster.begin(setting(other, to: "1"), at: 3 - entry)
 
         cluster.wire.advance(by: .milliseconds(440))
+        #expect(cluster.answer(to: store, at: entry) == applied)
+        cluster.wire.advance(by: .milliseconds(250))
 
-        #expect(cluster.answer(to: operation, at: entry) == applied)
+        #expect(cluster.answer(to: increment, at: entry) == applied)
         #expect(cluster.held(key, at: 1) == "2")
+    }
+
+    @Test(
+        "A short pause of the primary loses no increment that it has yet to replicate, although all members wait for it",
+        arguments: [400, 500, 680], [2, 3])
+    func shortPauseUnderLoad(milliseconds: Int, memberCount: Int) {
+        let cluster = PlaneCluster(memberCount) { $0.batchWindow = .seconds(2) }
+        let key = cluster.key(ownedBy: [0, 1])
+        cluster.warmUp()
+        for _ in 0..<10 { _ = cluster.ask(incrementing(key), at: 0) }
+        cluster.wire.stations[0].isDeaf = true
+        var operations: [(BegunOperation, entry: Int)] = []
+        for _ in 0..<milliseconds / 20 {
+            operations += (1..<memberCount).map { (cluster.begin(incrementing(key), at: $0), $0) }
+            cluster.wire.advance(by: .milliseconds(20))
+        }
+
+        cluster.wire.undeafen(0)
+        cluster.wire.advance(by: .seconds(5))
+
+        #expect(operations.allSatisfy { cluster.answer(to: $0, at: $1) == applied })
+        #expect([0, 1].allSatisfy { cluster.held(key, at: $0) == "\(10 + operations.count)" })
     }
 
     @Test(

@@ -95,10 +95,12 @@ struct RequestForwarder: ~Copyable {
     private let configuration: DataPlaneConfiguration
     private var attempts = GenerationalTable<Attempt>()
     private var timetable = Timetable<Key>()
+    private var grace: PrimaryGrace
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
         self.replica = replica
         self.configuration = configuration
+        grace = PrimaryGrace(configuration)
     }
 
     var count: Int { attempts.count }
@@ -159,6 +161,13 @@ struct RequestForwarder: ~Copyable {
                 answered: 0, required: 1, unreachable: ownership.nodes(route.candidates))
             return .answer(forwarded, .decided(.failed(failure)))
         }
+        if let primary = choice.skipped.first, primary == route.candidates.first,
+            !forwarded.isForUser || choice.node == ownership.localIndex,
+            grace.holds(forwarded, for: ownership.addresses[Int(primary)], over: rpc, at: now)
+        {
+            probe(route, over: &rpc, at: now)
+            return pause(forwarded, at: now)
+        }
         if !choice.skipped.isEmpty { forwarded.history.hasDetoured = true }
         guard choice.node != ownership.localIndex else { return .decide(forwarded) }
         // A node that is about to stop passes nothing on, because the sender would never learn the outcome.
@@ -177,6 +186,13 @@ struct RequestForwarder: ~Copyable {
             return pause(forwarded, at: now)
         }
         return send(forwarded, choice, route, over: &rpc, at: now)
+    }
+
+    /// Probes all members of a route: they may be behind the same partition, and there is no time to wait for each in turn.
+    private func probe(_ route: ForwardingRoute, over rpc: inout PeerRPC, at now: Moment) {
+        for node in route.candidates where node != route.ownership.localIndex {
+            rpc.probe(route.ownership.addresses[Int(node)], at: now)
+        }
     }
 
     /// Routes a transaction with several slots, which only their common primary executes; nobody passes it on or stands in.
@@ -585,11 +601,8 @@ struct RequestForwarder: ~Copyable {
             }
             return .route(forwarded)
         }
-        // Probe the stand-ins now too. They may be behind the same partition, and there is no time to wait for each in turn.
         rpc.probe(address, at: now)
-        for node in route.candidates where node != route.ownership.localIndex {
-            rpc.probe(route.ownership.addresses[Int(node)], at: now)
-        }
+        probe(route, over: &rpc, at: now)
         timetable.add(key, at: min(now.instant + configuration.probeDelay / 2, sent.forwarded.endsAt))
         return nil
     }
