@@ -41,6 +41,19 @@ struct EvictedKeyTests {
         #expect(cluster.text(cluster.ask(.orderedRead(key: key), at: 2)) == "41")
     }
 
+    @Test("An entry that the primary regains reaches an owner that never had it", arguments: [10, 200_000])
+    func regained(byteCount: Int) {
+        let cluster = PlaneCluster(4, replicaCount: 3)
+        let (key, value) = (cluster.key(ownedBy: [0, 1, 2]), String(repeating: "x", count: byteCount))
+        for owner in [0, 1] { cluster.plant(value, key, at: owner) }
+        cluster.evict(key, at: 0)
+
+        #expect(cluster.wait(for: setting(key, to: "taken twice", .ifAbsent), at: 3)?.answer == skipped)
+        cluster.wire.advance(by: .milliseconds(100))
+
+        #expect(cluster.held(key, at: 2) == value)
+    }
+
     @Test("A delete counts the key and removes it everywhere")
     func deletion() {
         #expect(cluster.ask(deleting(key), at: 2) == applied)

@@ -366,7 +366,7 @@ struct ReplicaQuery: ~Copyable {
         guard !discardOutdated(in: poll, over: &rpc, at: now) else { return .retry(forwarded, after: .again) }
         let isCurrent: Bool
         do throws(OperationFailure) {
-            isCurrent = try mergeEntries(of: poll, for: &forwarded, at: now.wall)
+            isCurrent = try mergeEntries(of: poll, for: &forwarded, at: now.wall, into: &rpc.effects)
         } catch {
             return .answer(forwarded, .decided(.failed(error)))
         }
@@ -467,9 +467,10 @@ struct ReplicaQuery: ~Copyable {
     }
 
     /// Returns `false` when an entry has left the store during the query, because it may have been newer than the responses.
-    private func mergeEntries(of poll: Poll, for forwarded: inout ForwardedRequest, at wall: WallTime)
-        throws(OperationFailure) -> Bool
-    {
+    private func mergeEntries(
+        of poll: Poll, for forwarded: inout ForwardedRequest, at wall: WallTime,
+        into effects: inout DataPlaneEffects
+    ) throws(OperationFailure) -> Bool {
         let store = replica.store
         for (queryRequest, queryResults) in zip(poll.queryRequests, poll.queryResults)
         where queryRequest.wantsEntry {
@@ -488,6 +489,9 @@ struct ReplicaQuery: ~Copyable {
                 refillsEvicted: true, at: wall)
             // A collection has changed, here or at the respondent, during the query.
             if receipt == .lacksBase || entry.isOutline { return false }
+            if receipt == .merged, queryRequest.known == nil, poll.reason.heedsVetoes {
+                repair(entry, ofKey: queryRequest.key, queryResults, after: poll, into: &effects)
+            }
             guard receipt == .refusedEntries, replica.slots.isIncomplete(slot),
                 entry.metadata.isLive(at: wall)
             else { continue }
@@ -495,6 +499,25 @@ struct ReplicaQuery: ~Copyable {
             guard try borrow(entry, ofKey: queryRequest.key, for: &forwarded, at: wall) else { return false }
         }
         return true
+    }
+
+    /// Sends an entry that this node has regained to the other owners that did not show it.
+    ///
+    /// This node may have handed the slot off without the entry, and anti-entropy seldom compares a slot with evictions.
+    private func repair(
+        _ entry: StoredForm, ofKey key: [UInt8], _ queryResults: ReplicaQueryResults, after poll: Poll,
+        into effects: inout DataPlaneEffects
+    ) {
+        let (slot, ownership, version) = (KeySlot(of: key.span), poll.round.ownership, entry.metadata.version)
+        guard ownership.owns(slot), entry.metadata.isLive(at: poll.stamp.wall) else { return }
+        // A fetch asks only one owner, so the others are offered the version first.
+        let offer = poll.isFetch ? PriorVersion(version, isOfCollection: entry.metadata.isCollection) : nil
+        for node in ownership.otherOwners(of: slot) where !queryResults.isHeld(version, by: node) {
+            guard let outbox = ownership.outboxes[Int(node)] else { continue }
+            effects.wake(
+                outbox,
+                after: outbox.enqueue(key.span, in: slot, version: version, delta: offer, isRepetition: true))
+        }
     }
 
     /// Stores an entry that the full store has refused, so that the request finds its key; returns `false` for

@@ -45,6 +45,10 @@ struct ReplicaQueryResults: Sendable {
     /// The asker's own version, if it is vetoed and has to be discarded.
     var outdatedKnown: Version? { known.flatMap { newest == nil && isVetoed($0) ? $0 : nil } }
 
+    func isHeld(_ version: Version, by node: UInt16) -> Bool {
+        copies.contains { $0.node == node && $0.version == version }
+    }
+
     mutating func add(_ copy: Copy) { copies.append(copy) }
 
     mutating func add(veto stamp: UInt64) { veto = max(veto, stamp) }
