@@ -107,6 +107,38 @@ struct RequestChainTests {
         #expect(byteCount < 50 * 80)
     }
 
+    @Test(
+        "An entry node that owns a large value merges the edits of all followers at once",
+        arguments: ["append", "scattered", "set", "large members"])
+    func oneCopy(kind: String) {
+        let updates = (0..<400).map { number in
+            let member = bytes(
+                "\(number) " + String(repeating: "x", count: kind == "set" && number >= 360 ? 30 : 400))
+            return switch kind {
+            case "append": EntryUpdate(key: key, value: .edit(.append(member)), expiry: .keep)
+            case "scattered":
+                EntryUpdate(
+                    key: key, value: .edit(.overwrite([1], offset: 200_000 - number * 400)), expiry: .keep)
+            default: EntryUpdate(key: key, CollectionOperation(.put, of: .set).appending(member))
+            }
+        }
+        for update in updates[..<360] { cluster.wait(for: .update(update, concern: .all), at: 0) }
+        cluster.wire.stations[0].onEffects = nil
+        var byteCount = 0
+        cluster.wire.onWritten = { byteCount += $1.count }
+        let mergeCount = cluster.replicas[1].statistics.appliedEntryCount
+
+        let client = Client(updates[360...].map { .update($0, concern: .one) }, at: 1, of: cluster)
+
+        #expect(client.wait(milliseconds: 0) == Array(repeating: "updated", count: 40))
+        let versions = cluster.replicas.map {
+            $0.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version
+        }
+        #expect(versions[0] != nil && versions[0] == versions[1])
+        #expect(cluster.replicas[1].statistics.appliedEntryCount - mergeCount <= 3)
+        #expect(byteCount < 40 * (["set", "scattered"].contains(kind) ? 250 : 1_100))
+    }
+
     @Test("No follower overtakes a request that the primary declines", arguments: [1, 2])
     func declined(entry: Int) {
         cluster.plant("old", key, at: 1, age: .seconds(5))

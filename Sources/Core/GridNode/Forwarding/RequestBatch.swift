@@ -75,6 +75,8 @@ struct RequestBatch: Sendable {
         case whole = 2
         /// A ``ValueDelta`` follows.
         case delta = 3
+        /// Only after a chain: the reply has no room for the copy, and the entry node has to fetch it.
+        case withheld = 4
     }
 
     struct Item: Sendable {

@@ -15,7 +15,7 @@ struct RequestBatchReplies {
         case declined
         /// Nothing was done, and the request has to be admitted again for an answer of this length.
         case postponed(byteCount: Int)
-        /// The ``WriteCoordinator`` has to finish the request, because it has taken it over or has to fetch the new entry.
+        /// The ``WriteCoordinator`` has taken the request over, or this node has yet to get the new entry.
         case unfinished(ForwardedAnswer, isMerged: Bool = false)
     }
 
@@ -23,6 +23,8 @@ struct RequestBatchReplies {
     private let askedAt: WallTime
     /// Whether this node accepts old entries from the member; see ``HistoryCheck``.
     private var isTrusted = true
+    /// Whether this node has the latest copy of the current chain, as it must before it answers a write.
+    private var hasCopy = true
 
     init(replica: Replica, askedAt: WallTime) {
         adoption = AnswerAdoption(replica: replica)
@@ -53,6 +55,7 @@ struct RequestBatchReplies {
             tag = try reader.readTag("batched reply")
         }
         let slot = item.request.fingerprint.slot
+        if !item.request.isFollower { hasCopy = true }
         // Drop the near copy, so that no later read sees an older value than the ordered read.
         if item.task == .orderedRead { adoption.replica.nearCache.removeCopy(ofKey: key) }
         switch (tag, item.request.action) {
@@ -105,15 +108,14 @@ struct RequestBatchReplies {
             }
             adoption.replica.nearCache.removeCopy(ofKey: key)
             let isOwner = adoption.merges(slot)
-            let hasCopy = try readCopy(&reader, ofKey: key, in: slot, operand, merges: isOwner, at: wall)
-            let isMerged = isOwner && hasCopy && item.task.wantsCopy
+            try readCopy(&reader, ofKey: key, in: slot, operand, merges: isOwner, at: wall)
+            // A node that became an owner meanwhile did not ask for a copy.
+            if !isRead, isOwner, !item.task.wantsCopy { hasCopy = false }
+            let isMerged = isOwner && hasCopy && !item.request.isFollower
             guard isWanted, isRead || !isOwner || isMerged else {
                 return .unfinished(.decided(answer), isMerged: isMerged)
             }
-            if !isRead {
-                adoption.announce(
-                    answer, ofKey: key, isMerged: isOwner, wakesWaiters: !item.request.action.isLeasing)
-            }
+            if !isRead { announce(answer, to: item, key: key, isMerged: isOwner) }
             return .told(answer)
         case (.nothing, _), (.held, _), (.part, _), (.decided, .read), (.marks, _):
             break
@@ -121,14 +123,21 @@ struct RequestBatchReplies {
         throw .invalidValue(field: "batched reply", value: UInt64(tag.rawValue))
     }
 
-    /// Reads and merges the copy that comes after the reply to the last follower of a chain.
-    func readChainCopy(
+    /// Reads and merges the copy that follows the last reply of a chain; returns whether this node now has all of the chain's writes.
+    mutating func readChainCopy(
         _ reader: inout WireReader, after item: RequestBatch.Item, key: Span<UInt8>, operand: Span<UInt8>,
         at wall: WallTime
-    ) throws(WireError) {
+    ) throws(WireError) -> Bool {
         let slot = item.request.fingerprint.slot
-        // The copy is whole, so it needs no base version.
-        _ = try readCopy(&reader, ofKey: key, in: slot, operand, merges: adoption.merges(slot), at: wall)
+        try readCopy(&reader, ofKey: key, in: slot, operand, merges: adoption.merges(slot), at: wall)
+        return hasCopy
+    }
+
+    /// Notifies this node's blocked clients and watchers of the write that `answer` reports.
+    @inline(__always)
+    func announce(_ answer: CacheAnswer, to item: RequestBatch.Item, key: Span<UInt8>, isMerged: Bool) {
+        adoption.announce(
+            answer, ofKey: key, isMerged: isMerged, wakesWaiters: !item.request.action.isLeasing)
     }
 
     /// Reads the replies to a chain that has left the batch; a request that was not executed is ``CacheAnswer/deferred``.
@@ -144,7 +153,7 @@ struct RequestBatchReplies {
             case .declined, .postponed, .unfinished: answers.append(.deferred)
             }
             if answers.count == chain.count {
-                try readChainCopy(&reader, after: item, key: key, operand: operand, at: wall)
+                _ = try readChainCopy(&reader, after: item, key: key, operand: operand, at: wall)
             }
         }
         return answers
@@ -160,24 +169,27 @@ struct RequestBatchReplies {
         return try ahead.readMetadata().version
     }
 
-    /// Returns `false` when the copy needs a base version that this node lacks.
-    private func readCopy(
+    /// Merges a copy, unless it needs a base version that this node lacks.
+    private mutating func readCopy(
         _ reader: inout WireReader, ofKey key: Span<UInt8>, in slot: KeySlot, _ operand: Span<UInt8>,
         merges: Bool, at wall: WallTime
-    ) throws(WireError) -> Bool {
+    ) throws(WireError) {
         let copy: RequestBatch.Copy = try reader.readTag("copy")
         switch copy {
         case .none:
-            return true
+            break
+        case .withheld:
+            hasCopy = !merges
         case .asSent, .whole:
             let metadata = try reader.readMetadata()
             let stored = try reader.readStoredBytes()
-            return !merges
+            hasCopy =
+                !merges
                 || adoption.merge(
                     metadata, copy == .asSent ? operand : stored, forKey: key, in: slot, at: wall)
         case .delta:
             let delta = try reader.readDelta()
-            return !merges || DeltaMerger(replica: adoption.replica).merge(delta, forKey: key, at: wall)
+            hasCopy = !merges || DeltaMerger(replica: adoption.replica).merge(delta, forKey: key, at: wall)
         }
     }
 }

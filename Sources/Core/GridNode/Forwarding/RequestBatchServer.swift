@@ -44,8 +44,7 @@ struct RequestBatchServer: ~Copyable {
     /// Whether the latest request has been executed, so that a follower may be.
     private var hasExecuted = false
     private var isServingFollower = false
-    /// The latest write of the followers whose replies leave the copy to the end of their chain.
-    private var owedCopy: (version: Version, isOperand: Bool)?
+    private var owedCopy = OwedCopy()
 
     private var replica: Replica { executor.replica }
 
@@ -70,7 +69,7 @@ struct RequestBatchServer: ~Copyable {
         // A malformed batch may have left requests behind.
         if !polled.items.isEmpty { polled.removeAll() }
         (marks, hasToldMarks, savedByteCount) = (replica.historyCheck.marks, false, 0)
-        (hasExecuted, owedCopy) = (false, nil)
+        (hasExecuted, owedCopy) = (false, OwedCopy())
         lateAt = postponement.lateTime(of: message, at: now)
         while count > 0 {
             // The requests before may have been costly, in this message or in others that came with it.
@@ -281,20 +280,19 @@ struct RequestBatchServer: ~Copyable {
     ) throws(WireError) {
         isServingFollower = true
         defer { isServingFollower = false }
-        owedCopy?.isOperand = false
+        let byteCount = reader.remainingByteCount
         try serve(key, fingerprint, &reader, updatingWith: executionGuard, from: link, over: &rpc, at: wall)
         var ahead = reader
         let next: RequestBatch.Task? =
             ahead.remainingByteCount > 0 ? try ahead.readTag("batched request") : nil
-        guard next != .follower else { return }
-        guard let (version, isOperand) = owedCopy.take() else {
-            return replies.write(RequestBatch.Copy.none.rawValue)
-        }
-        EntryNodeCopy.visit(
-            version, nil, ofKey: key, in: fingerprint.slot, isOperand: isOperand, from: replica.store
-        ) {
-            write($0, $1, stored: $2)
-        }
+        guard next != .follower else { return owedCopy.advance(by: byteCount - reader.remainingByteCount) }
+        settleCopy(ofKey: key, in: fingerprint.slot)
+    }
+
+    private mutating func settleCopy(ofKey key: Span<UInt8>, in slot: KeySlot) {
+        // A message has room for only one large value.
+        let room = replies.count < Self.maximumByteCount ? .max : RequestBatch.maximumByteCount
+        owedCopy.settle(ofKey: key, in: slot, from: replica.store, room: room, into: &replies)
     }
 
     /// Returns `false`, having written no reply, when the read is declined.
@@ -416,41 +414,13 @@ struct RequestBatchServer: ~Copyable {
         replies.write(UpdateAnswer.decided(answer))
         hasExecuted = true
         guard let version else { return replies.write(RequestBatch.Copy.none.rawValue) }
-        if owedCopy == nil {
-            EntryNodeCopy.visit(
+        guard isServingFollower else {
+            return EntryNodeCopy.visit(
                 version, delta, ofKey: key, in: slot, isOperand: isOperand, from: replica.store
-            ) {
-                copy, metadata, stored in
-                // Of a chain's whole copies only the last is needed. Patches and deltas each build on the one before.
-                if isServingFollower, copy.isWhole(metadata, stored),
-                    stored.count <= RequestBatch.maximumByteCount
-                {
-                    owedCopy = (version, isOperand)
-                } else {
-                    write(copy, metadata, stored: stored)
-                }
-            }
+            ) { replies.write($0, $1, stored: $2) }
         }
-        guard owedCopy != nil else { return }
-        owedCopy = (version, isOperand)
-        replies.write(RequestBatch.Copy.none.rawValue)
-    }
-
-    private mutating func write(_ copy: EntryNodeCopy, _ metadata: EntryMetadata, stored: Span<UInt8>) {
-        switch copy {
-        case .asSent: replies.write(RequestBatch.Copy.asSent.rawValue)
-        case .whole: replies.write(RequestBatch.Copy.whole.rawValue)
-        case .delta(let delta):
-            replies.write(RequestBatch.Copy.delta.rawValue)
-            return replies.write(delta)
-        }
-        replies.writeStoredForm(metadata: metadata, stored: stored)
-    }
-}
-
-extension EntryNodeCopy {
-    /// Whether the copy can be merged without an earlier version.
-    fileprivate func isWhole(_ metadata: EntryMetadata, _ stored: Span<UInt8>) -> Bool {
-        if case .delta = self { false } else { !metadata.isCollection || !CollectionExtent.isPatch(stored) }
+        owedCopy.add(version, since: delta, isOperand: isOperand)
+        guard owedCopy.isDue else { return replies.write(RequestBatch.Copy.none.rawValue) }
+        settleCopy(ofKey: key, in: slot)
     }
 }

@@ -322,8 +322,10 @@ struct RequestBatcher: ~Copyable {
             let (key, operand) = (keys.span.extracting(item.key), fields.span.extracting(item.operand))
             let outcome = try replies.read(
                 &reader, to: item, key: key, operand: operand, isWanted: fate == .batched, at: now.wall)
+            var hasChainCopy = false
             if item.request.isFollower, !isFollowed {
-                try replies.readChainCopy(&reader, after: item, key: key, operand: operand, at: now.wall)
+                hasChainCopy = try replies.readChainCopy(
+                    &reader, after: item, key: key, operand: operand, at: now.wall)
             }
             switch (consume outcome, fate) {
             case (.told(let answer), .batched):
@@ -349,7 +351,14 @@ struct RequestBatcher: ~Copyable {
             case (_, .hedged), (_, .accompanying):
                 break
             }
-            if !unmerged.isEmpty, !isFollowed {
+            if hasChainCopy {
+                count -= unmerged.count
+                for (write, answer) in unmerged {
+                    replies.announce(answer, to: items[write], key: key, isMerged: true)
+                    rpc.complete(items[write].id, with: answer)
+                }
+                unmerged.removeAll(keepingCapacity: true)
+            } else if !unmerged.isEmpty, !isFollowed {
                 fetchCopy(for: &unmerged, of: pending, clock, &writes, over: &rpc, at: now)
             }
             index += 1

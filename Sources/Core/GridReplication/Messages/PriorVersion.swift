@@ -22,6 +22,13 @@ package struct PriorVersion: Hashable, Sendable {
 }
 
 extension PriorVersion? {
+    /// The version from which one delta or patch covers both changes; `nil` if only the whole entry does.
+    @inline(__always)
+    package func joined(with other: PriorVersion?) -> PriorVersion? {
+        guard let self, let other, self.isOfCollection == other.isOfCollection else { return nil }
+        return self.version < other.version ? self : other
+    }
+
     /// How much of a collection is sent for this change.
     package var extent: CollectionExtent {
         guard let self, self.isOfCollection else { return .whole }

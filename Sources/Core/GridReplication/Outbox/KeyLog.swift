@@ -16,11 +16,7 @@ struct KeyChange: Sendable {
     var number: UInt64 = 0
 
     mutating func formJoin(_ other: KeyChange) {
-        if let own = delta, let added = other.delta, own.isOfCollection == added.isOfCollection {
-            delta = own.version < added.version ? own : added
-        } else {
-            delta = nil
-        }
+        delta = delta.joined(with: other.delta)
         if let latest = other.version { version = max(version ?? latest, latest) }
         isRepetition = isRepetition && other.isRepetition
     }

@@ -1,0 +1,59 @@
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// The writes of a chain's followers that the entry node has yet to get; one copy then stands for all of them.
+struct OwedCopy {
+    /// A copy is due once the followers have brought so many bytes, before they outgrow the journal of a collection of moderate size.
+    private static var dueByteCount: Int { 8 << 10 }
+
+    private var writes: (version: Version, prior: PriorVersion?)?
+    /// Whether the entry holds the operand of the current follower.
+    private var isOperand = false
+    private var requestByteCount = 0
+
+    var isDue: Bool { requestByteCount >= Self.dueByteCount }
+
+    /// Begins the next follower, after one of `byteCount` bytes.
+    mutating func advance(by byteCount: Int) {
+        isOperand = false
+        if writes != nil { requestByteCount += byteCount }
+    }
+
+    mutating func add(_ version: Version, since prior: PriorVersion?, isOperand: Bool) {
+        writes = (version, writes.map { $0.prior.joined(with: prior) } ?? prior)
+        self.isOperand = isOperand
+    }
+
+    /// Writes the copy, which is withheld if it has more than `room` bytes, and forgets the writes.
+    mutating func settle(
+        ofKey key: Span<UInt8>, in slot: KeySlot, from store: ShardedStore, room: Int,
+        into replies: inout WireWriter
+    ) {
+        guard let (version, prior) = writes else { return replies.write(RequestBatch.Copy.none.rawValue) }
+        EntryNodeCopy.visit(
+            version, prior, ofKey: key, in: slot, isOperand: isOperand, takesScattered: true, from: store
+        ) { copy, metadata, stored in
+            let byteCount = if case .delta(let delta) = copy { delta.pieces.byteCount } else { stored.count }
+            guard byteCount <= room else { return replies.write(RequestBatch.Copy.withheld.rawValue) }
+            replies.write(copy, metadata, stored: stored)
+        }
+        self = OwedCopy()
+    }
+}
+
+extension WireWriter {
+    /// Writes a copy as the replies of a ``RequestBatch`` hold it.
+    mutating func write(_ copy: EntryNodeCopy, _ metadata: EntryMetadata, stored: Span<UInt8>) {
+        switch copy {
+        case .asSent: write(RequestBatch.Copy.asSent.rawValue)
+        case .whole: write(RequestBatch.Copy.whole.rawValue)
+        case .delta(let delta):
+            write(RequestBatch.Copy.delta.rawValue)
+            return write(delta)
+        }
+        writeStoredForm(metadata: metadata, stored: stored)
+    }
+}
