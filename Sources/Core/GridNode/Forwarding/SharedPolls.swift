@@ -22,20 +22,13 @@ struct SharedPolls: ~Copyable {
     }
 
     struct Poll: Sendable {
-        /// The message to one owner, and the positions in the batch of the keys that it names.
-        struct Question: Sendable {
-            let node: UInt16
-            var indices: [Int] = []
-            var request: PeerRequest.Key?
-        }
-
         let batch: RequestBatch
         let origin: Origin
         let ownership: Ownership
         let stamp: HybridTimestamp
         let endsAt: Instant
         /// The questions that have no answer yet.
-        var questions: [Question] = []
+        var questions: [(question: HolderQuestion, request: PeerRequest.Key)] = []
         /// A bit for each position in the batch whose key another owner holds, or may hold.
         var doubtful: UInt128 = 0
     }
@@ -78,7 +71,7 @@ struct SharedPolls: ~Copyable {
         throws(WireError)
     {
         var holdings: [UInt8] = []
-        for _ in 0..<(try reader.readCount(of: "polled keys", maximum: RequestBatch.maximumCount)) {
+        for _ in 0..<(try reader.readCount(of: "polled keys", maximum: HolderQuestion.maximumCount)) {
             let key = try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
             holdings.append(replica.store.metadata(forKey: key, in: KeySlot(of: key)) == nil ? 0 : 1)
         }
@@ -137,29 +130,30 @@ struct SharedPolls: ~Copyable {
             Poll(
                 batch: batch, origin: origin, ownership: ownership, stamp: replica.clock.stamp(at: now.wall),
                 endsAt: now.instant + configuration.failoverTimeout / 2))
-        var questions = questions(about: batch, in: ownership)
-        for position in questions.indices {
-            questions[position].request = ask(
-                questions[position], about: batch, key, ownership, over: &rpc, at: now)
+        let asked = questions(about: batch, in: ownership).map {
+            ($0, ask($0, about: batch, key, ownership, over: &rpc, at: now))
         }
         let isAsking = polls.update(key) { poll in
-            for question in questions where question.request == nil { poll.doubt(question) }
+            for (question, request) in asked {
+                if let request {
+                    poll.questions.append((question, request))
+                } else {
+                    poll.doubt(question.indices)
+                }
+            }
             if ownership.ordering !== ownership.table { poll.doubtful = .max }
-            poll.questions = questions.filter { $0.request != nil }
             return !poll.questions.isEmpty
         }
         guard isAsking == true else { return conclude(key, &server, &reads, &writes, over: &rpc, at: now) }
         timetable.add(key, at: now.instant + configuration.probeDelay)
     }
 
-    private func questions(about batch: borrowing RequestBatch, in ownership: Ownership) -> [Poll.Question] {
-        var questions: [Poll.Question] = []
+    private func questions(about batch: borrowing RequestBatch, in ownership: Ownership) -> [HolderQuestion] {
+        var questions: [HolderQuestion] = []
         for index in batch.items.indices {
             for node in ownership.table.owners(of: batch.items[index].request.fingerprint.slot)
             where node != ownership.localIndex {
-                let position = questions.firstIndex { $0.node == node } ?? questions.count
-                if position == questions.count { questions.append(Poll.Question(node: node)) }
-                questions[position].indices.append(index)
+                HolderQuestion.add(index, for: node, to: &questions)
             }
         }
         return questions
@@ -167,7 +161,7 @@ struct SharedPolls: ~Copyable {
 
     /// Returns `nil` for an owner that lacks shared polls, or is so slow or distant that it would delay the whole batch.
     private func ask(
-        _ question: Poll.Question, about batch: RequestBatch, _ key: Key, _ ownership: Ownership,
+        _ question: HolderQuestion, about batch: RequestBatch, _ key: Key, _ ownership: Ownership,
         over rpc: inout PeerRPC, at now: Moment
     ) -> PeerRequest.Key? {
         let (address, keys) = (ownership.addresses[Int(question.node)], batch.keys)
@@ -178,27 +172,23 @@ struct SharedPolls: ~Copyable {
         return rpc.ask(
             address, kind: DataKind.sharedPoll, purpose: .sharedPoll(key, node: question.node), at: now
         ) {
-            $0.writeCount(question.indices.count)
-            for index in question.indices {
-                $0.writeCountedBytes(keys.span.extracting(batch.items[index].key))
-            }
+            question.write(into: &$0) { $1.writeCountedBytes(keys.span.extracting(batch.items[$0].key)) }
         }
     }
 
     // MARK: Concluding
 
-    /// Takes an owner's answer; a key for which `holdings` has no byte counts as held.
+    /// Takes an owner's answer.
     mutating func receive(
         _ holdings: Span<UInt8>, from node: UInt16, for key: Key, _ server: inout RequestBatchServer,
         _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) {
         let isOver = polls.update(key) { poll in
-            guard let position = poll.questions.firstIndex(where: { $0.node == node }) else { return false }
-            for (offset, index) in poll.questions.remove(at: position).indices.enumerated()
-            where offset >= holdings.count || holdings[offset] != 0 {
-                poll.doubtful |= 1 << index
+            guard let position = poll.questions.firstIndex(where: { $0.question.node == node }) else {
+                return false
             }
+            poll.doubt(poll.questions.remove(at: position).question.held(accordingTo: holdings))
             return poll.questions.isEmpty
         }
         if isOver == true { conclude(key, &server, &reads, &writes, over: &rpc, at: now) }
@@ -211,7 +201,7 @@ struct SharedPolls: ~Copyable {
         while let key = timetable.takeDue(at: now.instant) {
             guard let poll = polls[key] else { continue }
             // Probe now, so that the replica query that may follow finds out in time that the owner is silent.
-            for question in poll.questions {
+            for (question, _) in poll.questions {
                 rpc.probe(poll.ownership.addresses[Int(question.node)], at: now)
             }
             guard poll.endsAt <= now.instant else {
@@ -229,9 +219,9 @@ struct SharedPolls: ~Copyable {
     ) {
         guard var poll = polls.remove(key) else { return }
         timetable.skip { [polls] in !polls.contains($0) }
-        for question in poll.questions {
-            if let request = question.request { rpc.take(request) }
-            poll.doubt(question)
+        for (question, request) in poll.questions {
+            rpc.take(request)
+            poll.doubt(question.indices)
         }
         let (batch, store) = (poll.batch, replica.store)
         count -= batch.items.count
@@ -284,8 +274,8 @@ struct SharedPolls: ~Copyable {
 }
 
 extension SharedPolls.Poll {
-    /// Treats the keys of a question as possibly held, because the owner will not answer.
-    fileprivate mutating func doubt(_ question: Question) {
-        for index in question.indices { doubtful |= 1 << index }
+    /// Treats the keys at these positions as possibly held.
+    fileprivate mutating func doubt(_ indices: [Int]) {
+        for index in indices { doubtful |= 1 << index }
     }
 }

@@ -175,13 +175,13 @@ struct ReplicaQuery: ~Copyable {
         return isOver == true ? conclude(key, over: &rpc, at: now) : nil
     }
 
-    /// Takes a respondent's answer to the message of a ``HolderScreening`` that began at `start`.
+    /// Takes a respondent's answer to the question of a ``HolderScreening`` at `position`.
     mutating func receive(
-        holdings: [UInt8], from node: UInt16, start: Int, for key: Key, over rpc: inout PeerRPC,
+        holdings: [UInt8], from node: UInt16, position: Int, for key: Key, over rpc: inout PeerRPC,
         at now: Moment
     ) -> ForwardingStep? {
         let isOver = polls.update(key) { poll in
-            poll.screening?.receive(holdings, of: node, from: start)
+            poll.screening?.receive(holdings.span, toQuestionAt: position)
             poll.round.noteAnswer(from: node, over: rpc)
             return poll.round.isOver
         }
@@ -275,62 +275,24 @@ struct ReplicaQuery: ~Copyable {
 
     private mutating func advance(_ key: Key, over rpc: inout PeerRPC, at now: Moment) -> ForwardingStep? {
         guard var poll = polls[key] else { return nil }
-        let (ownership, queryRequests, trace) = (
-            poll.round.ownership, poll.queryRequests, poll.forwarded.trace
-        )
         guard now.instant < poll.forwarded.endsAt else {
-            let silent = ownership.nodes(poll.round.waitingNodes)
+            let silent = poll.round.ownership.nodes(poll.round.waitingNodes)
             poll.round.giveUp(over: &rpc)
             polls.remove(key)
             if case .copying(let answer) = poll.reason { return .answer(poll.forwarded, .decided(answer)) }
             return .answer(poll.forwarded, .timedOut(silent: silent))
         }
         let age = now.instant.elapsed(since: poll.beganAt)
-        let screening = poll.screening
-        poll.round.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now) { node, rpc in
-            Self.ask(
-                queryRequests, screening, of: node, in: ownership, for: key, tracedBy: trace, over: &rpc,
-                at: now)
+        var round = poll.round
+        round.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now) { node, rpc in
+            poll.ask(node, for: key, over: &rpc, at: now)
         }
+        poll.round = round
         polls[key] = poll
         guard !poll.round.isOver else { return conclude(key, over: &rpc, at: now) }
         let delay = poll.round.hasUnasked ? Self.pause : configuration.probeDelay / 2
         timetable.add(key, at: min(now.instant + delay, poll.forwarded.endsAt))
         return nil
-    }
-
-    /// Returns `nil`, and leaves nothing pending, when the connection has no room for all of `queryRequests`.
-    private static func ask(
-        _ queryRequests: [ReplicaQueryRequest], _ screening: HolderScreening?, of node: UInt16,
-        in ownership: Ownership,
-        for key: Key,
-        tracedBy trace: TraceContext?, over rpc: inout PeerRPC, at now: Moment
-    ) -> [PeerRequest.Key]? {
-        let dialect = ForwardingDialect(of: node, in: ownership, over: rpc)
-        var requests: [PeerRequest.Key] = []
-        let firstRound = screening.flatMap { $0.isOver ? nil : $0 }
-        for index in firstRound?.starts(for: node) ?? screening?.indices(for: node)
-            ?? Array(queryRequests.indices)
-        {
-            let request = rpc.ask(
-                ownership.addresses[Int(node)],
-                kind: firstRound == nil ? dialect.replicaQueryKind : DataKind.sharedPoll,
-                purpose: .write(
-                    firstRound == nil
-                        ? .queryRequest(key, node: node, index: index)
-                        : .screening(key, node: node, start: index)),
-                tracedBy: firstRound == nil ? trace : nil, at: now
-            ) {
-                guard let firstRound else { return dialect.write(queryRequests[index], into: &$0) }
-                firstRound.write(queryRequests, for: node, from: index, into: &$0)
-            }
-            guard let request else {
-                for request in requests { rpc.take(request) }
-                return nil
-            }
-            requests.append(request)
-        }
-        return requests
     }
 
     // MARK: Concluding
@@ -537,5 +499,52 @@ struct ReplicaQuery: ~Copyable {
         } catch {
             throw .outOfMemory
         }
+    }
+}
+
+extension ReplicaQuery.Poll {
+    /// Sends a respondent its messages; returns `nil`, and leaves nothing pending, when the connection has no room for all of them.
+    fileprivate func ask(_ node: UInt16, for key: ReplicaQuery.Key, over rpc: inout PeerRPC, at now: Moment)
+        -> [PeerRequest.Key]?
+    {
+        let address = round.ownership.addresses[Int(node)]
+        if let screening, !screening.isOver {
+            let questions = screening.questions
+            return Self.askAll(questions.indices.filter { questions[$0].node == node }, over: &rpc) {
+                position, rpc in
+                rpc.ask(
+                    address, kind: DataKind.sharedPoll,
+                    purpose: .write(.screening(key, node: node, position: position)), at: now
+                ) {
+                    questions[position].write(into: &$0) { index, writer in
+                        let key = queryRequests[index].key
+                        writer.writeCountedBytes(key.span)
+                    }
+                }
+            }
+        }
+        let dialect = ForwardingDialect(of: node, in: round.ownership, over: rpc)
+        return Self.askAll(screening?.indices(for: node) ?? Array(queryRequests.indices), over: &rpc) {
+            index, rpc in
+            rpc.ask(
+                address, kind: dialect.replicaQueryKind,
+                purpose: .write(.queryRequest(key, node: node, index: index)), tracedBy: forwarded.trace,
+                at: now
+            ) { dialect.write(queryRequests[index], into: &$0) }
+        }
+    }
+
+    private static func askAll(
+        _ indices: [Int], over rpc: inout PeerRPC, ask: (Int, inout PeerRPC) -> PeerRequest.Key?
+    ) -> [PeerRequest.Key]? {
+        var requests: [PeerRequest.Key] = []
+        for index in indices {
+            guard let request = ask(index, &rpc) else {
+                for request in requests { rpc.take(request) }
+                return nil
+            }
+            requests.append(request)
+        }
+        return requests
     }
 }

@@ -23,7 +23,7 @@ struct WriteCoordinator: ~Copyable {
     enum Question: Sendable {
         case forwarded(RequestForwarder.Key)
         case queryRequest(ReplicaQuery.Key, node: UInt16, index: Int)
-        case screening(ReplicaQuery.Key, node: UInt16, start: Int)
+        case screening(ReplicaQuery.Key, node: UInt16, position: Int)
         case confirmation(WriteConfirmer.Key, node: UInt16, index: Int)
         case recall(WriteConfirmer.Key)
     }
@@ -197,9 +197,10 @@ struct WriteCoordinator: ~Copyable {
         case (.queryRequest(let key, let node, let index), DataKind.readAnswer):
             step = poll.receive(
                 try reader.readLegacyQueryResponse(), from: node, about: index, for: key, over: &rpc, at: now)
-        case (.screening(let key, let node, let start), DataKind.sharedPollAnswer):
+        case (.screening(let key, let node, let position), DataKind.sharedPollAnswer):
             let holdings = [UInt8](copying: try reader.readBytes(reader.remainingByteCount))
-            step = poll.receive(holdings: holdings, from: node, start: start, for: key, over: &rpc, at: now)
+            step = poll.receive(
+                holdings: holdings, from: node, position: position, for: key, over: &rpc, at: now)
         case (.confirmation(let key, let node, let index), DataKind.replicated):
             let receipt = ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries
             let isOwner = try reader.readOwnerMark() || replica.isLeaving
