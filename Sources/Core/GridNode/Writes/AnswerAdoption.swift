@@ -93,7 +93,7 @@ struct AnswerAdoption {
         switch answer {
         case .decided(let decided, let copies):
             guard !isDecidedHere, operation.isUpdate else { return decided }
-            for copy in copies { _ = merge(copy, of: forwarded, at: wall) }
+            for copy in copies where !copy.isMerged { _ = merge(copy, of: forwarded, at: wall) }
             guard replica.audience.exists else { return decided }
             let steps: [CacheAnswer]? = if case .decided(let steps) = decided { steps } else { nil }
             let isLeasing = operation.labelling == .leasing
@@ -184,27 +184,28 @@ struct AnswerAdoption {
 
     /// Merges the copies that are patches or deltas; returns `false` when this node lacks the base version of one.
     func mergeDifferences(
-        among copies: [OrderedCopy], of forwarded: borrowing ForwardedRequest, at wall: WallTime
+        among copies: inout [OrderedCopy], of forwarded: borrowing ForwardedRequest, at wall: WallTime
     ) -> Bool {
-        for copy in copies
-        where copy.delta != nil || copy.metadata.isCollection {
-            guard merge(copy, of: forwarded, at: wall) else { return false }
+        for (index, copy) in copies.enumerated() where copy.delta != nil || copy.metadata.isCollection {
+            guard let isMerged = merge(copy, of: forwarded, at: wall) else { continue }
+            guard isMerged else { return false }
+            copies[index].isMerged = true
         }
         return true
     }
 
-    /// Merges a copy if this node owns its key; returns `false` when the copy needs a base version that this node lacks.
+    /// Returns `false` when the copy needs a base version that this node lacks, and `nil` when it has no use for the copy.
     private func merge(_ copy: OrderedCopy, of forwarded: borrowing ForwardedRequest, at wall: WallTime)
-        -> Bool
+        -> Bool?
     {
-        guard let update = forwarded.operation.update(atStep: copy.step) else { return true }
+        guard let update = forwarded.operation.update(atStep: copy.step) else { return nil }
         let slot = KeySlot(of: update.key.span)
-        guard merges(slot) else { return true }
+        guard merges(slot) else { return nil }
         if let delta = copy.delta {
             return DeltaMerger(replica: replica).merge(delta, forKey: update.key.span, at: wall)
         }
         let sent: [UInt8]? = if case .store(let value) = update.value { value } else { nil }
-        guard let stored = copy.bytes ?? sent else { return true }
+        guard let stored = copy.bytes ?? sent else { return nil }
         return merge(
             copy.metadata, stored.span, forKey: update.key.span, in: slot, at: wall)
     }

@@ -138,6 +138,8 @@ struct OrderedCopy: Hashable, Sendable {
     let bytes: [UInt8]?
     /// The changed bytes, sent in place of `bytes`.
     var delta: ValueDelta?
+    /// Whether the entry node has merged it already; this is not sent.
+    var isMerged = false
 }
 
 /// The outcome of a forwarded request.

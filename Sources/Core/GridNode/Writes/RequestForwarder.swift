@@ -298,7 +298,7 @@ struct RequestForwarder: ~Copyable {
         var forwarded = sent.forwarded
         forwarded.history.peerClock = clock
         switch answer {
-        case .decided(let decided, let copies):
+        case .decided(let decided, var copies):
             guard forwarded.operation.isAnswered(by: decided) else { return timeOut(forwarded) }
             // A node that became an owner meanwhile did not ask for copies.
             let lacksCopies =
@@ -306,10 +306,10 @@ struct RequestForwarder: ~Copyable {
                 ? !sent.dialect.hasTerms
                     || forwarded.isForUser
                         && !AnswerAdoption(replica: replica).mergeDifferences(
-                            among: copies, of: forwarded, at: now.wall)
+                            among: &copies, of: forwarded, at: now.wall)
                 : forwarded.hasSlot(where: replica.owns) && !isMerged
             guard lacksCopies, forwarded.operation.isUpdate, forwarded.isForUser else {
-                return .answer(forwarded, answer)
+                return .answer(forwarded, .decided(decided, copies: copies))
             }
             return .fetchCopies(forwarded, decided, from: sent.ownership.table.members[Int(sent.node)].id)
         case .read(let form, let marks, _, _):
