@@ -349,3 +349,6 @@ runs:
   - scenario: Simulator/regressions/random-810130.json
     seed: 810130
     cause: a bounded read went to a near owner that had yet to receive this node's own write
+  - scenario: Simulator/regressions/random-810184.json
+    seed: 810184
+    cause: a primary regained an evicted entry after it had handed the slot off, and did not send it to the new owner
