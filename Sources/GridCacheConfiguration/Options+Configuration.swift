@@ -4,7 +4,7 @@ private import GridIdentity
 private import GridReplication
 
 extension GridCache.Options {
-    /// Makes the options of an embedded member from a sidecar's configuration.
+    /// Makes the options of an embedded member from a configuration of `gridcached`.
     package init(_ configuration: SidecarConfiguration) {
         let (node, network) = (configuration.node, configuration.network)
         self.init()

@@ -4,7 +4,7 @@ private import GridDriver
 private import GridIdentity
 private import GridRuntime
 
-/// Gives an embedded member the sidecar's HTTP port: metrics, probes, the dashboard, and what `gridctl` needs.
+/// Gives an embedded member the HTTP port of `gridcached`: metrics, probes, the dashboard, and what `gridctl` needs.
 ///
 ///     let operations = try OperationsServer(for: cache)       // 127.0.0.1:7980
 ///     try await operations.run()                              // serves until the task is cancelled

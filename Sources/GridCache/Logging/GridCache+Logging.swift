@@ -1,7 +1,7 @@
 internal import GridDriver
 
 extension GridCache {
-    /// A log event of a member; its name and fields are those of the sidecar.
+    /// A log event of a member; its name and fields are those of `gridcached`.
     public struct Event: Hashable, Sendable {
         /// The severity of an event; the raw values are those of swift-log's `Logger.Level`.
         @nonexhaustive

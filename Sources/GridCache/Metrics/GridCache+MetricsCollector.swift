@@ -1,7 +1,7 @@
 private import GridCollections
 
 extension GridCache {
-    /// Reads the counters and gauges of a member for the app's metrics library, with the names and labels of the sidecar.
+    /// Reads the counters and gauges of a member for the app's metrics library, with the names and labels of `gridcached`.
     ///
     /// See <doc:Integrations>.
     public final class MetricsCollector: Sendable {

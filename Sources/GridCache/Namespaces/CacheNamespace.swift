@@ -7,7 +7,7 @@ internal import GridStore
 ///     let users = cache.namespace("users", of: User.self, expiring: .after(.seconds(300)))
 ///     let user = try await users.get(id, tags: ["team:7"]) { try await database.user(id) }
 ///
-/// A value is kept under the key `name:key`, where clients of a sidecar can read and delete it; a `:` or `%` in the name is
+/// A value is kept under the key `name:key`, where clients of `gridcached` can read and delete it; a `:` or `%` in the name is
 /// percent-encoded. See <doc:LoadingValues>.
 public struct CacheNamespace<Value: Sendable>: Sendable {
     @usableFromInline let entries: NamespaceEntries
