@@ -1,4 +1,4 @@
-# The configuration of gridcached.service. "gridcached --help" lists every setting.
+# The configuration of gridcached.service. "gridcached --help-all" lists every setting.
 #
 # By default the node listens on loopback only. For a cluster, copy one node's /etc/gridcached/secret to the others, set
 # local_address to the address at which they reach this node, and list the same seeds on all of them:
