@@ -227,6 +227,22 @@ struct CrossSlotTests {
         #expect(cluster.replicas.allSatisfy { $0.locks.isEmpty })
     }
 
+    @Test("A change of a locked key goes before the transactions that wait for the lock")
+    func changeGoesFirst() {
+        var transaction = storing("1", at: 2)
+        let commit = transaction.receive(answers(to: transaction.begin(), at: 2))
+        let waiting = SlotTransaction(steps: [.read(key: keys[0])], locking: .init(.wait, holder: 7))
+        _ = cluster.begin(.transaction(waiting, concern: .one), at: 1)
+        cluster.wire.advance(by: .milliseconds(10))
+        _ = cluster.begin(incrementing(keys[0]), at: 1)
+        cluster.wire.advance(by: .milliseconds(10))
+
+        _ = finish(&transaction, from: commit, at: 2)
+
+        #expect(cluster.held(keys[0], at: 0) == "2")
+        #expect(cluster.replicas[0].locks.areUndisturbed([keys[0]], for: 7))
+    }
+
     @Test("A slot with more keys than one request takes is locked and changed in parts")
     func parts() {
         let keys = (0...SlotTransaction.maximumStepCount).map { bytes("{a}\($0)") }

@@ -1,5 +1,6 @@
 import GridCollections
 import GridDeterminism
+import GridReplication
 
 /// Identifies a request that waits for a key lock, uniquely among all data planes of a node.
 package struct LockWaiter: Hashable, Sendable {
@@ -39,13 +40,15 @@ struct LockWaits: ~Copyable {
 
     var nextDeadline: Instant { timetable.next }
 
-    /// Queues a request that a lock has stopped.
+    /// Queues a request that a lock has stopped; unless it asks for locks itself, it goes before all those that do.
     mutating func add(_ forwarded: consuming ForwardedRequest, at now: Instant) {
         let (keys, former) = (forwarded.operation.keys, forwarded.lockTicket.map(Key.init))
         let key = former.flatMap { waits.contains($0) ? $0 : nil } ?? waits.insert(Wait(keys: keys))
         forwarded.lockTicket = key.rawValue
+        // A request that takes no lock delays nobody, and would time out behind a few transactions that each wait for a slow member.
+        let start = forwarded.operation.locking?.act.takesLocks == true ? forwarded.beganAt : .zero
         let end = locks.enqueue(
-            LockWaiter(plane: plane, ticket: key.rawValue), for: keys, since: forwarded.beganAt, at: now)
+            LockWaiter(plane: plane, ticket: key.rawValue), for: keys, since: start, at: now)
         let dueAt = min(end ?? now + .milliseconds(1), now + interval, forwarded.endsAt)
         waits[key] = Wait(keys: keys, forwarded: forwarded, dueAt: dueAt)
         timetable.add(key, at: dueAt)
