@@ -276,19 +276,22 @@ struct TransactionCostTests {
         #expect(acts == [nil, .attempt, .release, .take, .commit])
     }
 
-    @Test("A script that has held its locks for long validates its reads before it commits")
-    func slowScript() throws {
+    @Test(
+        "A script validates its reads before it commits only if half the lifetime of its locks has passed",
+        arguments: [(250, false), (340, true)] as [(UInt64, Bool)])
+    func slowScript(roundTripInMilliseconds: UInt64, validates: Bool) throws {
         let nanoseconds = Atomic<UInt64>(0)
-        let timer = LockTimer {
-            Instant(nanoseconds: nanoseconds.add(100_000_000, ordering: .relaxed).newValue)
-        }
+        let timer = LockTimer { Instant(nanoseconds: nanoseconds.load(ordering: .relaxed)) }
         let client = try node.connectElsewhere(lockTimer: timer)
         _ = client.script(["INCR a", "INCR b"], keys: ["a", "b"])
         var acts: [SlotTransaction.Locking.Act?] = []
-        client.interference = { if case .transaction(let part, _) = $0 { acts.append(part.locking?.act) } }
+        client.interference = { request in
+            nanoseconds.add(roundTripInMilliseconds * 1_000_000, ordering: .relaxed)
+            if case .transaction(let part, _) = request { acts.append(part.locking?.act) }
+        }
 
         #expect(client.script(["INCR a", "INCR b"], keys: ["a", "b"]) == "*2\r\n:2\r\n:2\r\n")
-        #expect(acts == [.take, .attempt, .commit])
+        #expect(acts == (validates ? [.take, .attempt, .commit] : [.take, .commit]))
     }
 
     @Test("A script that a guess leads beyond its memory limit runs again without guesses")

@@ -84,8 +84,10 @@ package struct CrossSlotTransaction: Sendable {
     package static func lockTime(writeTimeout: Duration) -> Duration { writeTimeout * 2 / 3 }
 
     /// How long after it has asked for locks a holder may rely on them without asking again.
+    ///
+    /// A commit that takes as long as everything before it still arrives in time.
     package static func trustedTime(writeTimeout: Duration) -> Duration {
-        lockTime(writeTimeout: writeTimeout) / 4
+        lockTime(writeTimeout: writeTimeout) / 2
     }
 
     /// Whether the last round has both locked and read the keys.
