@@ -93,6 +93,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private var isMonitoring = false
     @safe @exclusivity(unchecked) private var ending: Ending?
     private var progress = ClientProgress()
+    private var locks = AskedLocks()
     @safe @exclusivity(unchecked) private var receivedByteCount = 0
     @safe @exclusivity(unchecked) private var countedCommandCount: UInt64 = 0
 
@@ -269,7 +270,13 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         feeds.close(after: session.stopListening(), unannounced: unannounced)
         tracking.take()?.end()
         blockedClient.take()?.end()
+        releaseLocks()
         countCommands()
+    }
+
+    private func releaseLocks() {
+        // The plane may be calling this connection just now.
+        for release in locks.releases { plane.loop.submit { self.plane.perform(release) { _ in } } }
     }
 
     // MARK: Supervision
@@ -530,6 +537,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         for request in requests { administration.trackedKeys.note(request, at: now) }
         awaitedByteCount = requests.reduce(0) { $0 + $1.byteCount }
         hasCommandValues = true
+        locks.note(requests)
         let command = session.commandCount
         commandValues.begin(requests, ofCommand: command)
         commandValues.add(byteCount: session.localReads.take(ofCommand: command))
@@ -539,7 +547,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
             // Tracking clients and keyspace subscribers are notified of a change even if its writer has disconnected.
             note(requests, answers, as: events) { [self] in
                 awaitedByteCount = 0
-                guard !isClosed else { return }
+                // A lock may have been granted since the connection closed.
+                guard !isClosed else { return releaseLocks() }
                 guard !answers.contains(where: \.isOfShutdown) else { return end() }
                 session.resume(with: answers)
                 advance()
