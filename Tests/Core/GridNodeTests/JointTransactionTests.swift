@@ -159,6 +159,27 @@ struct JointTransactionTests {
         #expect(results == keys.map { .number(held.contains($0) ? 42 : 1) })
     }
 
+    @Test("A full primary does not ask again at the commit about keys that were absent when it locked them")
+    func absentKeys() {
+        let cluster = makeCluster()
+        for key in keys { _ = cluster.write("41", key, .all, at: 0) }
+        cluster.wire.advance(by: .milliseconds(100))
+        for key in keys {
+            for number in 0..<4 where cluster.held(key, at: number) != nil { cluster.evict(key, at: number) }
+        }
+        var transaction = CrossSlotTransaction(
+            requiring: keys.map { .init(key: $0, version: nil) },
+            steps: keys.map { .update(EntryUpdate(key: $0, value: .edit(.add(1)), expiry: .keep)) },
+            holder: 7, concern: .one, joining: SlotJoining(at: cluster.replicas[0]))
+        let commit = transaction.receive(answers(to: transaction.begin(), in: cluster))
+        // Only the entry node reaches the primaries now, so a replica query would have to time out.
+        for number in 1..<4 { cluster.wire.stations[number].unheard = [1, 2, 3] }
+        let start = cluster.wire.now
+
+        #expect(finish(&transaction, from: commit, in: cluster) == ones)
+        #expect(cluster.wire.now < start + .milliseconds(10))
+    }
+
     @Test("A holder that finds a further key locked gives up its own locks in that part")
     func growingHolder() {
         let cluster = makeCluster()

@@ -58,8 +58,16 @@ struct TransactionExecutor {
             maximumValueByteCount: store.configuration.maximumValueByteCount,
             maximumAnswerByteCount: maximumAnswerByteCount)
         // All keys are checked for evicted entries first, because a step that has been applied cannot be undone.
-        let consulted =
+        var consulted =
             replica.losses.mayHideAny(in: transaction.slots, of: store) ? operation.consultedKeys : []
+        if isValidated, !consulted.isEmpty {
+            // The other owners were asked about these when they were locked.
+            var absent = OrderedKeyMap<Bool>()
+            for requirement in transaction.requirements where requirement.version == nil {
+                absent.updateValue(true, forKey: requirement.key)
+            }
+            consulted.removeAll { absent[$0] != nil }
+        }
         let looks = (consulted + (executionGuard.recovery == nil ? [] : transaction.keys)).map {
             PlannedUpdate(key: $0, readsValue: false)
         }
