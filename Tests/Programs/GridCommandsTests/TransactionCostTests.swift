@@ -227,19 +227,43 @@ struct TransactionCostTests {
     }
 
     @Test(
-        "A script that fails on an absent value still finds its keys in a few rounds",
-        arguments: ["'GET', key", "'HGET', key, 'n'"])
-    func sumOfUndeclaredKeys(read: String) throws {
+        "A script that fails or stops on an absent value still finds its keys in a few rounds",
+        arguments: [
+            "redis.call('GET', 'number:' .. n)",
+            "redis.call('HGET', 'hash:' .. n, 'a')",
+            "cjson.decode(redis.call('GET', n .. ':json')).x",
+            "(redis.call('HMGET', 'hash:' .. n, 'a')[1] .. '')",
+            "redis.call('LINDEX', 'list:' .. n, 0)",
+            "cjson.decode(redis.call('GET', n .. ':json')).x * redis.call('GET', 'number:' .. n) / 2",
+            "2 if redis.call('EXISTS', 'hash:' .. n) == 0 or redis.call('EXISTS', 'lock:' .. n) == 1 then break end",
+        ])
+    func sumOfUndeclaredKeys(term: String) throws {
         let client = try node.connectElsewhere()
         for number in 0..<200 {
-            client.command(read.contains("HGET") ? "HSET k\(number) n 2" : "SET k\(number) 2")
+            client.call(["MSET", "number:\(number)", "2", "\(number):json", #"{"x":2}"#])
+            client.command("HSET hash:\(number) a 2")
+            client.command("RPUSH list:\(number) 2")
         }
-        let script =
-            "local sum = 0 for n = 0, 199 do local key = 'k' .. n sum = sum + redis.call(\(read)) end return sum"
+        let script = "local sum = 0 for n = 0, 199 do sum = sum + \(term) end return sum"
 
         let cost = client.cost { #expect(client.call(["EVAL", script, "0"]) == ":400\r\n") }
 
-        #expect(cost.rounds <= 5)
+        #expect(cost.rounds <= 6)
+    }
+
+    @Test(
+        "A script that goes on until a key is absent takes few rounds, and writes nothing that it has guessed"
+    )
+    func searchForAbsentKey() throws {
+        let client = try node.connectElsewhere()
+        for number in 0..<200 { client.command("SET seat:\(number) taken") }
+        let script = "local n = 0 while redis.call('APPEND', 'seat:' .. n, '!') > 1 do n = n + 1 end return n"
+
+        let cost = client.cost { #expect(client.call(["EVAL", script, "0"]) == ":200\r\n") }
+
+        #expect(cost.rounds <= 6)
+        #expect(
+            client.command("MGET seat:199 seat:200 seat:201") == "*3\r\n$6\r\ntaken!\r\n$1\r\n!\r\n$-1\r\n")
     }
 
     @Test("A script that finds its keys one by one releases its locks in between")

@@ -34,7 +34,7 @@ struct ScriptInterpreter: Sendable {
                 if byteCount <= CommandMonitor.maximumScriptedByteCount { monitored.append(request) }
             }
             defer { client.reply.forgetOutput() }
-            return workspace.admitsCommand()
+            return workspace.admitsCommand(request)
                 && Self.carryOut(request, isReadOnly: call.isReadOnly, on: &workspace, &client)
                 && command.answer(client.reply.output, weight: workspace.weight - earlierWeight)
         }

@@ -7,7 +7,7 @@ import GridStore
 ///
 /// The commands run on copies of the entries. The primaries then commit the changes together, if the entries that were read are
 /// unchanged. Otherwise the transaction restarts, and locks the keys before it reads them. An undeclared
-/// key is discovered when a command uses it, and taken to be absent; all such keys are then fetched, and the commands run again.
+/// key is discovered when a command uses it, and its entry is guessed; all such keys are then fetched, and the commands run again.
 ///
 /// A script whose keys are in one slot is sent to their primary instead, and runs there once.
 ///
@@ -41,8 +41,6 @@ struct OptimisticTransaction: Sendable {
     /// How many of the first keys are read whole; under the others, a long string is read as an outline at first.
     private var wholeKeyCount: Int
     private var guesses = true
-    /// See ``Workspace/guessesZero``.
-    private var guessesZero = false
     /// Runs the commands and writes their replies; it must change no other client state, because each retry calls it again.
     let perform: Performance
     /// What the command waits for if it writes no reply.
@@ -233,7 +231,6 @@ struct OptimisticTransaction: Sendable {
         if client.facilities.keyEvents.watchesRequests {
             workspace.events = EventJournal(names: client.eventNames)
         }
-        workspace.guessesZero = guesses && guessesZero
         if client.tracksReads { workspace.reads = ReadJournal() }
         var (replies, failure, random) = (
             RESPWriter(version: client.reply.version), CommandError?.none, client.random
@@ -261,8 +258,6 @@ struct OptimisticTransaction: Sendable {
                 (next.guesses, client.scriptNanoseconds) = (false, scriptNanoseconds)
                 script?.script.habits.noteFailureOnGuesses()
             }
-            // A script that has failed on a guess would find only one key in each run, so the next one gets the other guess.
-            if script != nil, replies.isError, !workspace.missingKeys.isEmpty { next.guessesZero.toggle() }
             return try next.learn(workspace.missingKeys, workspace.findings, &client)
         }
         let result = Result(
@@ -500,9 +495,4 @@ extension CommandError {
         CommandError(
             "CROSSSLOT Keys in request don't hash to the same slot; that needs every member to be upgraded")
     }
-}
-
-extension RESPWriter {
-    /// Whether its first reply is an error.
-    fileprivate var isError: Bool { byteCount > 0 && output[0] == UInt8(ascii: "-") }
 }

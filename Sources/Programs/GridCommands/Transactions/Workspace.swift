@@ -28,10 +28,9 @@ struct Workspace: Sendable {
     private var checkpointCount = 0
     private var saved: [(index: Int, copy: EntryCopy)] = []
     private var changeCount: UInt64 = 0
-    /// Keys that commands asked for without a copy being there; they are taken to be absent, so that one run finds many.
+    /// Keys that commands asked for without a copy being there; their entries are guessed, so that one run finds many.
     private(set) var missingKeys: [[UInt8]] = []
-    /// Whether a missing key is guessed to hold 0, as a string or in every field, for a script that cannot go on without a value.
-    var guessesZero = false
+    private var guesses: KeyGuesses
     /// How many more commands may run on guesses; the budget grows with the arguments, keys and elements that the run has seen.
     private var guessCount: Int
     private var usedKeyCount = 0
@@ -77,6 +76,7 @@ struct Workspace: Sendable {
         self.mayDiverge = mayDiverge
         self.keys = keys
         self.findings = findings
+        guesses = KeyGuesses(from: keys, answers)
         let keepsEdits = findings.arePrimariesCurrent
         copies =
             answers.count == 1
@@ -92,7 +92,10 @@ struct Workspace: Sendable {
 
     private mutating func index(of key: [UInt8]) -> Int {
         let index = knownIndex(of: key) ?? addMissing(key)
-        if !exchange(&copies[index].isUsed, with: true) { usedKeyCount += 1 }
+        if !exchange(&copies[index].isUsed, with: true) {
+            usedKeyCount += 1
+            guesses.noteUse(ofKeyAt: index)
+        }
         if copies[index].checkpoint != checkpoint {
             if checkpoint != 0 { saved.append((index, copies[index])) }
             copies[index].checkpoint = checkpoint
@@ -103,7 +106,7 @@ struct Workspace: Sendable {
     private mutating func addMissing(_ key: [UInt8]) -> Int {
         missingKeys.append(key)
         keys.append(key)
-        copies.append(EntryCopy(nil, ofKey: key, keepsEdits: false))
+        copies.append(EntryCopy(guesses.entry(of: key), ofKey: key, keepsEdits: false))
         if keys.count > 8 {
             for index in indices.count..<keys.count { indices.updateValue(index, forKey: keys[index]) }
         }
@@ -145,8 +148,11 @@ struct Workspace: Sendable {
     /// Allows for a command for every byte of a script's arguments, which may name keys and members.
     mutating func expectCommands(forByteCount byteCount: Int) { guessCount += byteCount }
 
-    /// Counts a command; returns `false` if the run must stop to fetch what is missing.
-    mutating func admitsCommand() -> Bool {
+    /// Counts a command of a script; returns `false` if the run must stop to fetch what is missing.
+    mutating func admitsCommand(_ request: borrowing RESPRequest) -> Bool {
+        if !findings.answersAtOnce, findings.guesses, request.count > 0 {
+            guesses.beginCommand(named: request.span(at: 0))
+        }
         guard isInterrupted else { return true }
         guessCount -= 1
         // A run at the primary stops at once, because the primary declines the script and need not discover further keys.
@@ -182,22 +188,12 @@ struct Workspace: Sendable {
         let index = index(of: key)
         if !copies[index].isChanged { copies[index].isRead = true }
         if part == .whole, !copies[index].load(knowing: &findings) { return nil }
-        guard var entry = copies[index].current else {
-            let version = Version(timestamp: .zero, origin: OriginTag(rawValue: 0))
-            return holdsZero(at: index)
-                ? .found(FoundEntry(value: Self.zero, version: version, expiry: nil)) : .missing
-        }
+        guard var entry = copies[index].current else { return .missing }
         if let byteCount = entry.wholeByteCount {
             entry.value =
                 copies[index].pieces(in: [part.range(inByteCount: byteCount)], knowing: &findings)[0].bytes
         }
         return .found(entry)
-    }
-
-    private static var zero: [UInt8] { Array("0".utf8) }
-
-    private func holdsZero(at index: Int) -> Bool {
-        guessesZero && index >= keys.count - missingKeys.count && !copies[index].isChanged
     }
 
     /// Reads an entry including the elements of a collection; returns `nil` if they have to be fetched first.
@@ -287,12 +283,6 @@ struct Workspace: Sendable {
             copies[index].prepareDraft(of: head.kind, key: keys[index], at: now)
         }
         let limit = maximumValueByteCount
-        if head.code == .get, head.kind == .hash, holdsZero(at: index) {
-            var filling = CollectionOperation(.put, of: .hash)
-            for field in head.items(of: operand.span) { filling = filling.appending(field, Self.zero) }
-            _ = copies[index].draft?.carryOut(
-                filling.bytes, limit: limit, mayDiverge: false, knowing: &findings)
-        }
         guard
             let (result, hasChanged) = copies[index].draft?.carryOut(
                 operand, limit: limit, mayDiverge: mayDiverge, knowing: &findings)
