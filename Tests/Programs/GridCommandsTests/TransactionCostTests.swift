@@ -73,7 +73,7 @@ struct TransactionCostTests {
             "GETRANGE s -\(bit + 1) -1",
             "APPEND s tail\(bit)", "STRLEN s", "BITCOUNT s \(offset) \(offset + 20)", "EXISTS s", "PERSIST s",
             "BITFIELD s INCRBY u13 \(offset * 8 + bit) 77 GET u5 3 SET i9 \(560_000 + bit) -5",
-            "PEXPIRE s \(50_000 + bit)", "PTTL s",
+            "PEXPIRE s \(50_000 + bit)", "PTTL s", "BITPOS s \(bit % 2) \(offset)",
         ]
         let rare = [
             "DEL s", "SET s short", "BITCOUNT s", "SETRANGE s 300 " + String(repeating: "w", count: 9_000),
@@ -185,6 +185,30 @@ struct TransactionCostTests {
         let cost = client.cost { replies = client.script([line, "GET short"], keys: ["long", "short"]) }
 
         #expect(replies == "*2\r\n" + model.command(line) + "$1\r\n1\r\n" && cost.bytes < 300)
+    }
+
+    @Test(
+        "A search for a bit moves little more of a string than it passes",
+        arguments: [
+            ("ones 0", 5_000), ("zeros 1", 5_000), ("zeros 1 10", 140_000), ("zeros 1 78 -1 BIT", 140_000),
+            ("zeros 1 -800001 -3", 5_000), ("zeros 0 -1", 100), ("zeros 1 100002", 1_100_000),
+            ("zeros 1 100002 -2", 1_100_000), ("ones 0 10", 100_000), ("ones 0 10 -1", 100_000),
+        ])
+    func bitSearch(arguments: String, maximumByteCount: Int) throws {
+        let (client, model) = (try node.connectElsewhere(), node.connect())
+        for bit in [77, 800_009, 7_199_999] { model.command("SETBIT zeros \(bit) 1") }
+        for line in ["SETBIT blank 639999 0", "SETBIT blank 77 1", "BITOP NOT ones blank"] {
+            model.command(line)
+        }
+        let line = "BITPOS " + arguments
+        let expected = "*1\r\n" + model.command(line)
+
+        let costs = [
+            client.cost { #expect(client.script([line], keys: ["ones", "zeros"]) == expected) },
+            client.cost { #expect(client.transaction([line]) == expected) },
+        ]
+
+        #expect(costs.allSatisfy { $0.bytes < maximumByteCount })
     }
 
     @Test("A command that fails in a transaction leaves no change of its own, and keeps the earlier ones")

@@ -132,9 +132,12 @@ struct OptimisticTransactionResults: Sendable {
         return value
     }
 
+    /// Whether the run has a question about a string.
+    func lacksBytes(of key: [UInt8]) -> Bool { strings[key]?.hasQuestion == true }
+
     /// Whether the run lacks a whole string although an earlier one has fetched another.
     var keepsWantingValues: Bool {
-        isStuck && wantedKeys.contains { strings[$0]?.hasQuestion == true }
+        isStuck && wantedKeys.contains(where: lacksBytes)
             && strings.values.contains { $0.value != nil }
     }
 

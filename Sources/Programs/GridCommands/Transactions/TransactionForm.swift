@@ -94,6 +94,8 @@ struct TransactionPlan: Sendable {
             switch outcome {
             case .replied:
                 parts.append(.written(client.reply.take()))
+            case .perform(_, .bits(let query)) where readsParts && query.mayEndEarly:
+                return .dependsOnEntries
             case .perform(let request, let reply):
                 return add([request], .one(reply), reading: reply.part, &client)
             case .performAll(let requests, let reply):

@@ -46,10 +46,13 @@ extension Workspace {
                 client.reply.writeError(error.message)
                 return .replied
             }
-        case .perform(let request, let reply):
+        case .perform(let request, var reply):
             if let refusal = Replica.problem(withKey: request.key) {
                 client.reply.writeError(CommandError(refusal, isUpdate: true).message)
                 return .replied
+            }
+            if case .bits(let query) = reply, query.mayEndEarly {
+                reply = .bits(shortened(query, of: request.key))
             }
             guard let answer = answer(request, part: reply.part) else { return .interrupted }
             client.write(reply, answer)

@@ -196,6 +196,16 @@ struct Workspace: Sendable {
         return .found(entry)
     }
 
+    /// Returns the search of a beginning of a long string if that finds the bit or has to be fetched, and otherwise `query`.
+    mutating func shortened(_ query: BitQuery, of key: [UInt8]) -> BitQuery {
+        let index = index(of: key)
+        guard let byteCount = copies[index].current?.wholeByteCount else { return query }
+        return query.heads(inByteCount: byteCount).first { head in
+            let bytes = read(key, part: head.part)?.entry?.value ?? []
+            return findings.lacksBytes(of: key) || head.answer(from: bytes.span, ofByteCount: byteCount) >= 0
+        } ?? query
+    }
+
     /// Reads an entry including the elements of a collection; returns `nil` if they have to be fetched first.
     private mutating func readWhole(_ key: [UInt8]) -> CacheAnswer? {
         let (answer, index) = (read(key), index(of: key))

@@ -19,6 +19,26 @@ struct BitQuery: Hashable, Sendable {
 
     var part: ValuePart { isInBits ? ValuePart(start: range.start >> 3, end: range.end >> 3) : range }
 
+    /// The lengths of the beginnings of a long range that a search tries first.
+    private static var headByteCounts: [Int] { [4 << 10, 128 << 10] }
+
+    /// Whether it is a search that may have ``heads(inByteCount:)``.
+    var mayEndEarly: Bool {
+        question != .count && ((part.start < 0) != (part.end < 0) || !heads(inByteCount: 1 << 40).isEmpty)
+    }
+
+    /// Searches of ever longer beginnings of the range in a value of that length; one that finds a bit has this query's answer.
+    func heads(inByteCount byteCount: Int) -> [BitQuery] {
+        let bytes = part.range(inByteCount: byteCount)
+        guard question != .count else { return [] }
+        let start = isInBits ? range.range(inByteCount: byteCount * 8).lowerBound : bytes.lowerBound * 8
+        return Self.headByteCounts.filter { $0 < bytes.count }.map {
+            BitQuery(
+                range: ValuePart(start: Int64(start), end: Int64((bytes.lowerBound + $0) * 8 - 1)),
+                isInBits: true, question: question == .firstOne ? .firstOne : .firstZero)
+        }
+    }
+
     var answerWithoutValue: Int64 { question == .firstOne ? -1 : 0 }
 
     /// `bytes` are the ``part`` of a value of `byteCount` bytes.
