@@ -273,3 +273,8 @@ extension Version {
 extension OriginTag {
     fileprivate static var ofOpenGap: OriginTag { OriginTag(rawValue: .max - 1) }
 }
+
+extension UInt64 {
+    /// The number as a key of an ``GridCollections/OrderedKeyMap``.
+    fileprivate var keyBytes: [UInt8] { (0..<8).map { UInt8(truncatingIfNeeded: self >> (8 * $0)) } }
+}

@@ -102,8 +102,3 @@ final class FilteredTable<Value: Sendable>: Sendable {
         KeySlot(index: UInt16((hash >> 16) % UInt64(KeySlot.count)))
     }
 }
-
-extension UInt64 {
-    /// The number as a key of an ``GridCollections/OrderedKeyMap``.
-    var keyBytes: [UInt8] { (0..<8).map { UInt8(truncatingIfNeeded: self >> (8 * $0)) } }
-}
