@@ -84,10 +84,14 @@ package final class KeyLocks: Sendable {
     /// Whether `holder` has each key, or nobody has it or has waited for it since before `start`.
     func areFree(_ keys: [[UInt8]], for holder: UInt64, waitingSince start: Instant, at now: Instant) -> Bool
     {
-        keys.allSatisfy { key in
-            guard let lock = locks[NearCache.hash(of: key.span)] else { return true }
-            return now < lock.end ? lock.holder == holder : !lock.hasWaiter(olderThan: start)
-        }
+        keys.allSatisfy { isFree(NearCache.hash(of: $0.span), for: holder, waitingSince: start, at: now) }
+    }
+
+    private func isFree(_ hash: UInt64, for holder: UInt64, waitingSince start: Instant, at now: Instant)
+        -> Bool
+    {
+        guard let lock = locks[hash] else { return true }
+        return now < lock.end ? lock.holder == holder : !lock.hasWaiter(olderThan: start)
     }
 
     /// Locks all keys until `end`, or none; returns whether it did.
@@ -95,19 +99,20 @@ package final class KeyLocks: Sendable {
         _ keys: [[UInt8]], for holder: UInt64, waitingSince start: Instant, until end: Instant,
         at now: Instant
     ) -> Bool {
-        grants.withLock { grants in
+        let hashes = keys.map { NearCache.hash(of: $0.span) }
+        return grants.withLock { grants in
             guard !grants.isClosed || locks.values.contains(where: { $0.holder == holder && now < $0.end })
             else {
                 return false
             }
-            guard areFree(keys, for: holder, waitingSince: start, at: now) else { return false }
+            guard hashes.allSatisfy({ isFree($0, for: holder, waitingSince: start, at: now) }) else {
+                return false
+            }
             if grants.slotEnds.isEmpty { grants.slotEnds = Array(repeating: .zero, count: KeySlot.count) }
-            for key in keys {
+            for (key, hash) in zip(keys, hashes) {
                 let slot = Int(KeySlot(of: key.span).index)
                 grants.slotEnds[slot] = max(grants.slotEnds[slot], end)
-                locks.update(NearCache.hash(of: key.span)) {
-                    $0 = Lock(holder: holder, end: end, queue: $0?.queue ?? [])
-                }
+                locks.update(hash) { $0 = Lock(holder: holder, end: end, queue: $0?.queue ?? []) }
             }
             return true
         }
