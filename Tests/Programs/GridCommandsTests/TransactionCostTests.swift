@@ -342,6 +342,21 @@ struct TransactionCostTests {
         #expect(acts == (validates ? [.take, .attempt, .commit] : [.take, .commit]))
     }
 
+    @Test("A script stops locking its keys at once after ten seconds, whatever the wall clock says")
+    func forgottenHabit() throws {
+        let nanoseconds = Atomic<UInt64>(0)
+        let client = try node.connectElsewhere(
+            lockTimer: LockTimer { Instant(nanoseconds: nanoseconds.load(ordering: .relaxed)) })
+        _ = client.script(["INCR a", "INCR b"], keys: ["a", "b"])
+        nanoseconds.store(10_000_000_000, ordering: .relaxed)
+        var acts: [SlotTransaction.Locking.Act?] = []
+        client.interference = { if case .transaction(let part, _) = $0 { acts.append(part.locking?.act) } }
+
+        _ = client.script(["INCR a", "INCR b"], keys: ["a", "b"])
+
+        #expect(acts == [nil, .attempt, .commit])
+    }
+
     @Test("A script that a guess leads beyond its memory limit runs again without guesses")
     func misleadingGuess() throws {
         let client = try node.connectElsewhere()

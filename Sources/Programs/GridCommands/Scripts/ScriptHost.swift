@@ -63,7 +63,7 @@ final class ScriptHost: Sendable {
         /// How many contexts were made; the number of each seeds its random numbers.
         var contextCount: Int64 = 0
         var users: [[UInt8]: User] = [:]
-        /// Until when each script is declined, by digest, because it reached a limit while it kept a shard locked.
+        /// When each script that is declined has reached a limit while it kept a shard locked, by digest.
         var declined: [[UInt8]: WallTime] = [:]
     }
 
@@ -102,7 +102,7 @@ final class ScriptHost: Sendable {
             }
             guard hasReachedLimit else { return }
             let digest = [UInt8](copying: bytes.extracting(call.digest))
-            state.withLock { $0.declined[digest] = input.wall + .seconds(10) }
+            state.withLock { $0.declined[digest] = input.wall }
         }
         return output
     }
@@ -111,8 +111,10 @@ final class ScriptHost: Sendable {
     private func takeSeat(for digest: Span<UInt8>, at wall: WallTime) -> Seat? {
         state.withLock { state in
             guard !state.declined.isEmpty else { return state.idle.popLast() ?? Seat() }
-            if state.declined.values.contains(where: { $0 <= wall }) {
-                state.declined = state.declined.filter { wall < $1 }
+            // The wall clock may have been set back.
+            let isRecent = { (time: WallTime) in wall < time + .seconds(10) && time < wall + .seconds(10) }
+            if !state.declined.values.allSatisfy(isRecent) {
+                state.declined = state.declined.filter { isRecent($1) }
             }
             return state.declined[[UInt8](copying: digest)] == nil ? state.idle.popLast() ?? Seat() : nil
         }

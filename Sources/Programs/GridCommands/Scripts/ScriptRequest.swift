@@ -45,7 +45,8 @@ struct ScriptRequest: Sendable {
     /// With which concern the primary of `keys` is to run the script; `nil` when it has to run at this node.
     func concern(on keys: [[UInt8]], for client: borrowing ClientState) -> WriteConcern? {
         // Monitors, keyspace notifications and tracking observe commands at the entry node, so they require running the script there.
-        guard client.facilities.hostsScripts, !script.habits.usesUndeclaredKeys(at: client.now),
+        guard client.facilities.hostsScripts,
+            !script.habits.usesUndeclaredKeys.holds(by: client.facilities.lockTimer),
             client.decidesAtOnce,
             client.tracking.mode == nil, client.facilities.replica?.collections.isOpen == true,
             (1..<SlotTransaction.maximumStepCount).contains(keys.count),

@@ -140,9 +140,11 @@ struct OptimisticTransaction: Sendable {
         }
         var next = self
         // A client that tracks keys is told of all declared ones, and so needs their versions.
-        if unusedKeys == nil, guesses, !client.tracksReads, habits.usesUndeclaredKeys(at: client.now) {
+        if unusedKeys == nil, guesses, !client.tracksReads,
+            habits.usesUndeclaredKeys.holds(by: client.facilities.lockTimer)
+        {
             (next.unusedKeys, next.keys) = (keys, [])
-        } else if !keys.isEmpty, habits.needsLocks(at: client.now) {
+        } else if !keys.isEmpty, habits.needsLocks.holds(by: client.facilities.lockTimer) {
             next.holder = Self.makeHolder(for: client)
         }
         return try next.read(&client)
@@ -270,7 +272,9 @@ struct OptimisticTransaction: Sendable {
         let steps =
             failure == nil && !isOfOneKey
             ? workspace.changes.map { SlotTransaction.Step.update($0.update) } : []
-        if isDistributed, !steps.isEmpty { script?.script.habits.noteLocks(at: client.now) }
+        if isDistributed, !steps.isEmpty {
+            script?.script.habits.needsLocks.note(by: client.facilities.lockTimer)
+        }
         let ending: Conclusion = { [failure, withoutReply] results, client throws(CommandError) in
             if let failure { throw failure }
             return Self.end(with: result, after: steps, results, or: withoutReply, &client)
@@ -289,7 +293,7 @@ struct OptimisticTransaction: Sendable {
             raised.wantedQuery != nil || missingKeys.count > script.keys.count
                 || !Set(missingKeys).isSubset(of: script.keys)
         {
-            script.script.habits.noteUndeclaredKeys(at: client.now)
+            script.script.habits.usesUndeclaredKeys.note(by: client.facilities.lockTimer)
         }
         if let clusterQuery = raised.wantedQuery {
             return list(clusterQuery, readingAhead: 7 * findings.clusterQueryCount)
@@ -473,7 +477,7 @@ struct OptimisticTransaction: Sendable {
                 "BUSY others changed the keys \(next.conflictCount) times meanwhile; nothing was done, try again later"
             )
         }
-        script?.script.habits.noteLocks(at: client.now)
+        script?.script.habits.needsLocks.note(by: client.facilities.lockTimer)
         next.holder = holder ?? Self.makeHolder(for: client)
         return try next.begin(&client)
     }
