@@ -36,6 +36,9 @@ package struct JointUpdate {
     ) -> [StoreError?] {
         // Compresses before locking, so that other threads do not wait for it.
         let prepared = prepare(updates)
+        for (update, form) in zip(updates, prepared) where update.readsParts {
+            store.expand(update.key.span, form.0, at: now, within: holding)
+        }
         var failures: [StoreError?] = []
         var isNeeded = [Bool](repeating: false, count: store.shards.count)
         for update in updates { isNeeded[store.shard(of: update.slot).number] = true }

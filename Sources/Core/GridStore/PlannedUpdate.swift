@@ -22,6 +22,8 @@ package struct PlannedUpdate: Sendable {
     package let readsValue: Bool
     /// A longer value without a label is not decompressed for the decision, which then gets no bytes.
     package let maximumReadByteCount: Int
+    /// Whether the decision reads only some bytes of a string, which the store then keeps uncompressed if it is long.
+    package var readsParts = false
     /// Whether the decision is independent of the existing entry.
     package let isBlind: Bool
     package let labelUse: LabelUse

@@ -41,11 +41,22 @@ extension ShardedStore {
         let isFound = reader.visitEntry(of: key, fingerprint, { $0 <= now }) {
             wasCostly = $0.visit(part, $1, body)
         }
-        // With pinned entries, there may be nothing to evict for the uncompressed value.
-        guard wasCostly, !shared.pins.pinsAny else { return isFound }
-        shard(of: fingerprint.slot).withLock { $0.expand(key, fingerprint, at: now) }
-        trim(afterWriting: key, at: now)
+        if wasCostly { expand(key, fingerprint, at: now) }
         return isFound
+    }
+
+    /// Stores a long compressed value uncompressed, for a caller that reads parts of it under the shard lock.
+    ///
+    /// This does not count as a read. Making room may evict any entry of the shard.
+    package func expand(
+        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, within holding: HeldShard? = nil
+    ) {
+        // With pinned entries, there may be nothing to evict for the uncompressed value.
+        guard !shared.pins.pinsAny else { return }
+        let isExpanded = shard(of: fingerprint.slot).withLock(unless: holding) {
+            $0.expand(key, fingerprint, at: now)
+        }
+        if isExpanded, holding == nil { trim(afterWriting: key, at: now) }
     }
 
     /// A copy of the value of a live entry, or `nil` when there is none.

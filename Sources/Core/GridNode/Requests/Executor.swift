@@ -425,9 +425,7 @@ package struct Executor: Sendable {
         _ rule: UpdateRule, ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at wall: WallTime,
         within holding: HeldShard?
     ) {
-        if rule.editsBits, holding == nil {
-            TransactionExecutor.expand([UInt8](copying: key), in: replica.store, at: wall)
-        }
+        if rule.editsBits { replica.store.expand(key, fingerprint, at: wall, within: holding) }
         // A counter at its bound must not be evicted as idle while it refuses requests.
         guard rule.boundsCounter else { return }
         replica.store.visitStoredEntry(

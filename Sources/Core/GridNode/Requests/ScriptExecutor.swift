@@ -31,22 +31,19 @@ struct ScriptExecutor {
         throws(OperationFailure) -> Result<Outcome, ExecutionGuard.Obstacle>
     {
         var (outcome, stop) = (Outcome(), Stop?.some(.declined))
-        var compressed: [[UInt8]] = []
         // The runner is fetched before the shard is locked, because other threads call the store while they
         // hold the lock of `clients`.
         if let runner = replica.clients.scriptRunner, replica.collections.isOpen {
             replica.store.hold(keys, in: slot, at: wall) { shard in
                 do throws(Stop) {
                     outcome = try run(
-                        script, isReadOnly: isReadOnly, on: keys, by: runner, noting: &compressed,
-                        within: shard)
+                        script, isReadOnly: isReadOnly, on: keys, by: runner, within: shard)
                     stop = nil
                 } catch {
                     stop = error
                 }
             }
         }
-        for key in compressed { TransactionExecutor.expand(key, in: replica.store, at: wall) }
         switch stop {
         case nil: break
         case .failed(let failure): throw failure
@@ -63,7 +60,7 @@ struct ScriptExecutor {
 
     private func run(
         _ script: Span<UInt8>, isReadOnly: Bool, on keys: [[UInt8]], by runner: ScriptRunner,
-        noting compressed: inout [[UInt8]], within shard: HeldShard
+        within shard: HeldShard
     ) throws(Stop) -> Outcome {
         let input = ScriptRunner.Input(
             keys: keys,
@@ -73,7 +70,7 @@ struct ScriptExecutor {
             switch step {
             // If a read of a collection fails, the closure returns `nil`, which interrupts the script.
             case .update(let update): (try? decide(update, within: shard).result).map(CacheAnswer.updated)
-            case .read(let key, let extent): read(extent, ofKey: key, noting: &compressed, within: shard)
+            case .read(let key, let extent): read(extent, ofKey: key, within: shard)
             }
         }
         guard let output, output.result.count <= replica.store.configuration.maximumValueByteCount,
@@ -130,14 +127,16 @@ struct ScriptExecutor {
 
     /// Reads from a string that came as an outline.
     ///
-    /// A compressed one is returned whole, so that a script decompresses it only once, and its key is noted if less was asked for.
+    /// One that stays compressed is returned whole, so that a script decompresses it only once.
     private func read(
-        _ extent: SlotTransaction.Extent, ofKey key: [UInt8], noting compressed: inout [[UInt8]],
-        within shard: HeldShard
+        _ extent: SlotTransaction.Extent, ofKey key: [UInt8], within shard: HeldShard
     ) -> CacheAnswer? {
+        let fingerprint = replica.fingerprint(of: key.span)
+        // If this evicts another key of the script, a later read of that declines the script, and a commit checks it again.
+        if extent != .whole { replica.store.expand(key.span, fingerprint, at: wall, within: shard) }
         var (entry, form) = (FoundEntry?.none, StoredForm?.none)
         replica.store.visitStoredEntry(
-            forKey: key.span, replica.fingerprint(of: key.span), readAt: nil, extent: .outline, within: shard
+            forKey: key.span, fingerprint, readAt: nil, extent: .outline, within: shard
         ) { held, stored in
             if case .parts(let parts) = extent, held.encoding == .raw, !held.isTombstone {
                 entry = FoundEntry(held, stored, parts: parts)
@@ -146,7 +145,6 @@ struct ScriptExecutor {
             }
         }
         guard let form else { return entry.map(CacheAnswer.found) }
-        if extent != .whole { compressed.append(key) }
         return replica.answer(from: form, ofKey: key.span, at: wall)
     }
 

@@ -34,9 +34,6 @@ struct TransactionExecutor {
             return try ScriptExecutor(replica: replica, executionGuard: executionGuard, wall: wall)
                 .execute(script.span, isReadOnly: !transaction.isUpdate, on: keys, in: transaction.slots[0])
         }
-        for step in transaction.steps where step.readsParts {
-            Self.expand(step.key, in: store, at: wall)
-        }
         let result = try decide(transaction, isValidated: isValidated, within: nil)
         for write in (try? result.get())?.writes ?? [] {
             let key = transaction.steps[write.step].key
@@ -106,16 +103,6 @@ struct TransactionExecutor {
         return .success(Outcome(answers: answers, writes: writes))
     }
 
-    /// Has the store keep a long value uncompressed, because parts of it are read under the shard lock.
-    static func expand(_ key: [UInt8], in store: ShardedStore, at wall: WallTime) {
-        let fingerprint = store.fingerprint(of: key.span)
-        guard case .lz4 = store.metadata(forKey: key.span, in: fingerprint.slot)?.encoding else { return }
-        // The store does so for a read that decompresses much more than it returns.
-        _ = store.visitEntry(forKey: key.span, fingerprint, part: ValuePart(start: -1, end: -1), at: wall) {
-            _, _ in
-        }
-    }
-
     /// Whether the store has room for the whole transaction.
     ///
     /// One over several primaries is checked when it takes its locks, so that no primary refuses its commit.
@@ -132,17 +119,6 @@ struct TransactionExecutor {
         return transaction.steps.filter(\.mayGrow).allSatisfy { step in
             byteCount += step.byteCount + min(step.offset, store.configuration.maximumValueByteCount)
             return admission.hasRoom(for: byteCount, in: KeySpace(of: step.key.span))
-        }
-    }
-}
-
-extension SlotTransaction.Step {
-    /// Whether it reads some bytes of a string, which may be long.
-    fileprivate var readsParts: Bool {
-        switch self {
-        case .read(_, .parts(let parts)): parts.contains { $0 != .nothing }
-        case .read: false
-        case .update(let update): if case .edit(.editBits) = update.value { true } else { false }
         }
     }
 }

@@ -187,13 +187,25 @@ extension FoundEntry {
 
 extension SlotTransaction.Step {
     fileprivate var plannedUpdate: PlannedUpdate {
+        var planned =
+            switch self {
+            case .read(let key, let extent):
+                PlannedUpdate(key: key, labelUse: .reads, maximumReadByteCount: extent.maximumReadByteCount)
+            case .update(let update):
+                PlannedUpdate(
+                    key: update.key, newValue: update.operand, readsValue: readsValue,
+                    isBlind: update.isBlind,
+                    labelUse: update.rule.operates ? .operates : update.labelling == .none ? .none : .stores)
+            }
+        planned.readsParts = readsParts
+        return planned
+    }
+
+    private var readsParts: Bool {
         switch self {
-        case .read(let key, let extent):
-            PlannedUpdate(key: key, labelUse: .reads, maximumReadByteCount: extent.maximumReadByteCount)
-        case .update(let update):
-            PlannedUpdate(
-                key: update.key, newValue: update.operand, readsValue: readsValue, isBlind: update.isBlind,
-                labelUse: update.rule.operates ? .operates : update.labelling == .none ? .none : .stores)
+        case .read(_, .parts(let parts)): parts.contains { $0 != .nothing }
+        case .read: false
+        case .update(let update): if case .edit(.editBits) = update.value { true } else { false }
         }
     }
 }

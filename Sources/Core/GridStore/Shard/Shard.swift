@@ -245,16 +245,17 @@ struct Shard: ~Copyable {
         journal.note(pieces, ofKey: key, from: held.version, to: version, byteCount: byteCount)
     }
 
-    /// Stores the live value of `key` without compression, if there can be room for that.
-    mutating func expand(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime) {
+    /// Stores the live value of `key` without compression, if it is long and there can be room; returns whether it has tried.
+    mutating func expand(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime) -> Bool {
         guard let location = liveLocation(of: key, fingerprint, at: now), location.entry.isCompressed,
-            !location.entry.isLabelled,
+            !location.entry.isLabelled, location.entry.uncompressedByteCount > Entry.largeByteCount,
             canHold(byteCount: Entry.headerByteCount + key.count + location.entry.uncompressedByteCount)
-        else { return }
+        else { return false }
         let value = location.entry.valueCopy(table.settings.dictionary)
         let metadata = EntryMetadata(version: location.entry.version, expiry: location.entry.metadata.expiry)
         // Without room the entry stays as it is, or counts as evicted.
         try? makeRoomAndWrite(value.span, metadata, over: location, forKey: key, fingerprint, at: now)
+        return true
     }
 
     /// Gives the live entry of `key` a new version and expiry; returns `nil` when there is no live entry.
