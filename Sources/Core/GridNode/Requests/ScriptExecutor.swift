@@ -94,58 +94,59 @@ struct ScriptExecutor {
         entries.reserveCapacity(keys.count)
         for key in keys {
             let fingerprint = store.fingerprint(of: key.span)
-            var (form, wholeByteCount) = (StoredForm?.none, Int?.none)
-            store.visitStoredEntry(
-                forKey: key.span, fingerprint, readAt: wall, extent: .visible(at: wall), within: shard
-            ) { held, stored in
-                let byteCount = held.valueByteCount(storedByteCount: stored.count)
-                if byteCount > Self.copiedByteCount, !held.isCollection, !held.isLabelled {
-                    wholeByteCount = byteCount
-                    form = StoredForm(
-                        metadata: EntryMetadata(version: held.version, expiry: held.expiry, encoding: .raw),
-                        bytes: [])
-                } else {
-                    form = StoredForm(metadata: held, copying: stored)
-                }
-            }
+            let (held, entry) = read(.brief, ofKey: key, fingerprint, countsAsRead: true, within: shard)
             if let obstacle = executionGuard.obstacle(
-                to: access, ofKey: key.span, in: fingerprint.slot, held: form?.metadata.version,
+                to: access, ofKey: key.span, in: fingerprint.slot, held: held,
                 lacksEntry: replica.losses.mayHide(
-                    key.span, heldAs: form?.metadata.version, in: fingerprint.slot, of: store), at: replica)
+                    key.span, heldAs: held, in: fingerprint.slot, of: store), at: replica)
             {
                 throw .obstructed(obstacle)
             }
-            let entry = form.map { replica.answer(from: $0, ofKey: key.span, at: wall) } ?? .missing
             if case .failed = entry { throw .declined }
-            room -= wholeByteCount ?? entry.valueByteCount
+            if case .found(let found) = entry { room -= found.wholeByteCount ?? entry.valueByteCount }
             guard room >= 0 else { throw .declined }
-            entries.append(wholeByteCount == nil ? entry : entry.asPart(ofByteCount: wholeByteCount))
+            entries.append(entry)
         }
         if keys.count > 1 { dropInvalidated(among: &entries) }
         return entries
     }
 
     /// Reads from a string that came as an outline.
-    ///
-    /// One that stays compressed is returned whole, so that a script decompresses it only once.
     private func read(
         _ extent: SlotTransaction.Extent, ofKey key: [UInt8], within shard: HeldShard
     ) -> CacheAnswer? {
         let fingerprint = replica.fingerprint(of: key.span)
         // If this evicts another key of the script, a later read of that declines the script, and a commit checks it again.
         if extent != .whole { replica.store.expand(key.span, fingerprint, at: wall, within: shard) }
-        var (entry, form) = (FoundEntry?.none, StoredForm?.none)
+        return read(extent, ofKey: key, fingerprint, countsAsRead: false, within: shard).entry
+    }
+
+    /// Returns the version in the store, and the entry; a compressed one comes whole, so that a script decompresses it only once.
+    @inline(__always)
+    private func read(
+        _ extent: SlotTransaction.Extent, ofKey key: [UInt8], _ fingerprint: KeyFingerprint,
+        countsAsRead: Bool,
+        within shard: HeldShard
+    ) -> (held: Version?, entry: CacheAnswer) {
+        var (part, form) = (FoundEntry?.none, StoredForm?.none)
         replica.store.visitStoredEntry(
-            forKey: key.span, fingerprint, readAt: nil, extent: .outline, within: shard
+            forKey: key.span, fingerprint, readAt: countsAsRead ? wall : nil, extent: .visible(at: wall),
+            within: shard
         ) { held, stored in
-            if case .parts(let parts) = extent, held.encoding == .raw, !held.isTombstone {
-                entry = FoundEntry(held, stored, parts: parts)
-            } else {
-                form = StoredForm(metadata: held, copying: stored)
+            if extent == .brief || held.encoding == .raw, held.isLive(at: wall) {
+                part = FoundEntry(held, stored, cutTo: extent, briefByteCount: Self.copiedByteCount)
             }
+            if part == nil { form = StoredForm(metadata: held, copying: stored) }
         }
-        guard let form else { return entry.map(CacheAnswer.found) }
-        return replica.answer(from: form, ofKey: key.span, at: wall)
+        if let part {
+            return (
+                part.version, replica.store.isFlushed(part.version, ofKey: key.span) ? .missing : .found(part)
+            )
+        }
+        return (
+            form?.metadata.version,
+            form.map { replica.answer(from: $0, ofKey: key.span, at: wall) } ?? .missing
+        )
     }
 
     /// Drops the entries with invalidated tags in one step: an invalidation takes no shard lock, and must not

@@ -68,7 +68,8 @@ struct TransactionEvaluator {
         }
         guard case .update(let update) = transaction.steps[number] else {
             if let held, let value {
-                answers[number] = .found(FoundEntry(held, value, extent: transaction.steps[number].extent))
+                let part = FoundEntry(held, value, cutTo: transaction.steps[number].extent)
+                answers[number] = .found(part ?? FoundEntry(held, value, showsLabel: true))
             }
             toldByteCount += answers[number].valueByteCount
             return .none
@@ -165,22 +166,6 @@ extension SlotTransaction.Extent {
         case .whole: .max
         case .brief: CollectionExtent.briefByteCount
         case .parts(let parts): parts.allSatisfy { $0 == .nothing } ? 0 : .max
-        }
-    }
-}
-
-extension FoundEntry {
-    /// Copies what a step reads; a collection, and a string behind its label, come as they are.
-    fileprivate init(_ held: EntryMetadata, _ bytes: Span<UInt8>, extent: SlotTransaction.Extent) {
-        switch extent {
-        case .parts(let parts) where !held.isCollection && !held.isLabelled:
-            self.init(held, bytes, parts: parts)
-        case .brief
-        where !held.isCollection && !held.isLabelled
-            && held.valueByteCount(storedByteCount: bytes.count) > CollectionExtent.briefByteCount:
-            self.init(held, bytes, parts: [])
-        case .whole, .brief, .parts:
-            self.init(held, bytes, showsLabel: true)
         }
     }
 }
