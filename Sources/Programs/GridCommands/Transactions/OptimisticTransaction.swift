@@ -28,18 +28,12 @@ struct OptimisticTransaction: Sendable {
 
     /// The number of conflicts with other writers after which the client gets `BUSY`.
     private static let maximumConflictCount = 100
-    /// So many times in a row a holder may add keys without releasing its locks, however long that takes.
-    private static let uninterruptedGrowthCount = 3
     private static let maximumKeyCount = CrossSlotTransaction.maximumKeyCount
     /// Each conflict counts one extra time for every this many keys, so that large transactions fail sooner.
     private static let keyCountPerConflict = 4_096
 
-    /// The keys of which copies are needed, as far as they are known.
-    private(set) var keys: [[UInt8]]
-    /// The declared keys of a script that were left out of ``keys``, because its first run finds out which keys it uses.
-    private var unusedKeys: [[UInt8]]?
-    /// How many of the first keys are read whole; under the others, a long string is read as an outline at first.
-    private var wholeKeyCount: Int
+    private var plan: ReadPlan
+    /// Whether a run goes on when it lacks an answer; see ``KeyGuesses`` and ``OptimisticTransactionResults``.
     private var guesses = true
     /// Runs the commands and writes their replies; it must change no other client state, because each retry calls it again.
     let perform: Performance
@@ -58,27 +52,17 @@ struct OptimisticTransaction: Sendable {
     /// The time that `TIME` returned in an interrupted run; the next run reuses it so that it behaves the same.
     private var microseconds: UInt64?
     private var conflictCount = 0
-    /// The ID under which the keys are locked; `nil` if the transaction takes no locks before it reads.
-    private var holder: UInt64?
-    /// When the round began that has both locked and read the keys; `nil` if they were read in another way.
-    private var lockedAt: Instant?
-    /// Since when the locks have been kept while further keys were added, and how often that has happened.
-    private var growth: (start: Instant, count: Int)?
+    /// `nil` if the transaction takes no locks before it reads.
+    private var locks: HeldLocks?
 
     init(
         of keys: [[UInt8]], watching watched: [SlotTransaction.Requirement] = [],
         script: ScriptRequest? = nil, wholeKeyCount: Int = .max,
         _ perform: @escaping Performance
     ) {
-        var named = Set<[UInt8]>()
-        // Scripts are also given prefixes as keys, which may be empty; a command that uses such a key is refused.
-        let isPlain = keys.count == 1 && Replica.isValid(keyByteCount: keys[0].count)
-        self.keys =
-            isPlain
-            ? keys : keys.filter { Replica.isValid(keyByteCount: $0.count) && named.insert($0).inserted }
+        plan = ReadPlan(of: keys, wholeKeyCount: wholeKeyCount)
         self.watched = watched
         self.script = script
-        self.wholeKeyCount = wholeKeyCount
         guesses = script?.script.habits.toleratesGuesses ?? true
         self.perform = perform
     }
@@ -95,8 +79,10 @@ struct OptimisticTransaction: Sendable {
             })
     }
 
+    var keys: [[UInt8]] { plan.keys }
+
     /// Whether a plain read and a conditional update suffice, which cost less than a transaction.
-    private var isOfOneKey: Bool { keys.count == 1 && watched.isEmpty && holder == nil }
+    private var isOfOneKey: Bool { keys.count == 1 && watched.isEmpty && locks == nil }
 
     // MARK: Reading
 
@@ -113,7 +99,7 @@ struct OptimisticTransaction: Sendable {
 
     /// Sends the script to its primary; returns `nil` if there is no script, or it must run at this node.
     private func forward(_ client: inout ClientState) -> CommandOutcome? {
-        guard holder == nil, !isDeclined, let script, let concern = script.concern(on: keys, for: client)
+        guard locks == nil, !isDeclined, let script, let concern = script.concern(on: keys, for: client)
         else { return nil }
         let transaction = SlotTransaction(running: script.call, on: keys, isReadOnly: script.isReadOnly)
         let isReadOnly = script.isReadOnly
@@ -135,17 +121,17 @@ struct OptimisticTransaction: Sendable {
 
     /// Gets the copies that are missing in the way that suits the script, and carries out the commands.
     private func readCopies(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
-        guard let habits = script?.script.habits, holder == nil, entries.isEmpty else {
+        guard let habits = script?.script.habits, locks == nil, entries.isEmpty else {
             return try read(&client)
         }
         var next = self
         // A client that tracks keys is told of all declared ones, and so needs their versions.
-        if unusedKeys == nil, guesses, !client.tracksReads,
+        if !plan.hasDeferredKeys, guesses, !client.tracksReads,
             habits.usesUndeclaredKeys.holds(by: client.facilities.lockTimer)
         {
-            (next.unusedKeys, next.keys) = (keys, [])
+            next.plan.deferKeys()
         } else if !keys.isEmpty, habits.needsLocks.holds(by: client.facilities.lockTimer) {
-            next.holder = Self.makeHolder(for: client)
+            next.locks = HeldLocks(for: client)
         }
         return try next.read(&client)
     }
@@ -158,26 +144,21 @@ struct OptimisticTransaction: Sendable {
             }
         }
         let joining = client.facilities.slotJoining
-        let wholeKeyCount = joining == nil ? .max : wholeKeyCount
-        if isOfOneKey, wholeKeyCount > 0 {
+        if isOfOneKey, joining == nil || !plan.readsOutlines {
             return .proceed([.orderedRead(key: keys[0])]) { answers, client throws(CommandError) in
                 try carryOut(on: answers, &client)
             }
         }
-        let steps = keys.indices.map {
-            SlotTransaction.Step.read(key: keys[$0], extent: $0 < wholeKeyCount ? .whole : .brief)
-        }
-        if let holder {
-            // After a conflict under locks, a round may be too slow to be trusted; reading in a second one needs no clock.
-            let reading = CrossSlotTransaction(
-                requiring: watched, steps: steps, holder: holder, concern: .one,
-                aim: conflictCount > 1 ? .read : .readOnLocking, joining: joining)
+        let steps = plan.steps(allowingOutlines: joining != nil)
+        if let locks {
+            // After a conflict under locks, a round may be too slow to be trusted.
+            let reading = locks.reading(
+                steps, requiring: watched, isInOneRound: conflictCount <= 1, for: client)
             return Coordination.timed(reading, for: client) {
                 entries, lockedAt, client throws(CommandError) in
                 var next = self
-                next.lockedAt = lockedAt
                 next.isSnapshot =
-                    lockedAt == nil || client.facilities.lockTimer.trustsLocks(askedForAt: lockedAt)
+                    next.locks?.noteReads(lockedAt: lockedAt, by: client.facilities.lockTimer) == true
                 return try next.carryOut(on: entries, &client)
             }
         }
@@ -300,15 +281,11 @@ struct OptimisticTransaction: Sendable {
         }
         var next = self
         if !missingKeys.isEmpty {
-            next.keys += missingKeys
-            // The first run has missed keys, so fetch all that the script may need.
-            if !keys.isEmpty, let unused = unusedKeys, !unused.isEmpty {
-                let known = Set(next.keys)
-                (next.keys, next.unusedKeys) = (next.keys + unused.filter { !known.contains($0) }, [])
-            }
-        } else if wholeKeyCount < keys.count, raised.keepsWantingValues {
+            next.plan.add(missingKeys)
+        } else if plan.readsOutlines, raised.keepsWantingValues {
             // Otherwise each long string would take another run.
-            (next.wholeKeyCount, next.entries) = (.max, [])
+            next.plan.readWholeValues()
+            next.entries = []
         } else {
             let learning: CommandContinuation = { answers, client throws(CommandError) in
                 if let error = CommandError(
@@ -321,18 +298,10 @@ struct OptimisticTransaction: Sendable {
                 return try next.findings.learn(answers) ? next.carryOut(&client) : beginAgain(&client)
             }
             // A holder has to release its locks after a failure.
-            let requests = raised.requests(for: holder)
-            return holder == nil ? .proceed(requests, then: learning) : .attempt(requests, then: learning)
+            let requests = raised.requests(for: locks?.holder)
+            return locks == nil ? .proceed(requests, then: learning) : .attempt(requests, then: learning)
         }
-        let timer = client.facilities.lockTimer
-        let (start, count) = growth ?? (lockedAt ?? timer.now(), 0)
-        // An older primary keeps a holder's locks while that waits for further ones, so two holders could wait for each other. And a
-        // script that finds its keys one by one must let other writers in before they time out.
-        let keepsLocks =
-            holder != nil && client.facilities.slotJoining != nil
-            && (count < Self.uninterruptedGrowthCount || timer.trustsLocks(askedForAt: start))
-        next.growth = keepsLocks ? (start, count + 1) : nil
-        guard !keepsLocks else { return try next.begin(&client) }
+        guard next.locks?.grow(for: client) == false else { return try next.begin(&client) }
         return try unlock(&client) { [next] client throws(CommandError) in try next.begin(&client) }
     }
 
@@ -394,14 +363,9 @@ struct OptimisticTransaction: Sendable {
             try Self.check(results)
             return try ending(results, &client)
         }
-        if let holder {
-            let isHeld = !steps.isEmpty && client.facilities.lockTimer.trustsLocks(askedForAt: lockedAt)
-            return Coordination.carryOut(
-                CrossSlotTransaction(
-                    requiring: requirements, steps: steps, heldKeys: keys, holder: holder,
-                    concern: client.writeConcern, aim: isHeld ? .commitHeld : .commit,
-                    joining: client.facilities.slotJoining),
-                for: client, then: continuation)
+        if let locks {
+            let commit = locks.committing(steps, requiring: requirements, releasing: keys, for: client)
+            return Coordination.carryOut(commit, for: client, then: continuation)
         }
         guard steps.isEmpty else {
             return Coordination.carryOut(
@@ -440,14 +404,8 @@ struct OptimisticTransaction: Sendable {
     private func unlock(_ client: inout ClientState, then ending: @escaping Ending) throws(CommandError)
         -> CommandOutcome
     {
-        guard let holder else { return try ending(&client) }
-        let locks = CrossSlotTransaction(
-            requiring: [], steps: [], heldKeys: keys, holder: holder, concern: .one,
-            joining: client.facilities.slotJoining)
-        return Coordination.timed(locks, isAbandoned: true, for: client) {
-            _, _, client throws(CommandError) in
-            try ending(&client)
-        }
+        guard let locks else { return try ending(&client) }
+        return locks.release(keys, for: client, then: ending)
     }
 
     /// A copy of the transaction without the entries and answers that it has fetched.
@@ -457,15 +415,6 @@ struct OptimisticTransaction: Sendable {
             [], true, OptimisticTransactionResults(), nil
         )
         return next
-    }
-
-    /// The ID under which a transaction locks its keys before it reads them; `nil` if it cannot.
-    private static func makeHolder(for client: borrowing ClientState) -> UInt64? {
-        // Writes of concern `local` bypass locks, so on a single node only the version check keeps a script atomic against them.
-        guard let replica = client.facilities.replica, replica.collections.isOpen,
-            !replica.slots.isAlone || client.writeConcern != .local
-        else { return nil }
-        return replica.locks.makeHolder()
     }
 
     private func beginAgain(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
@@ -478,7 +427,7 @@ struct OptimisticTransaction: Sendable {
             )
         }
         script?.script.habits.needsLocks.note(by: client.facilities.lockTimer)
-        next.holder = holder ?? Self.makeHolder(for: client)
+        next.locks = locks ?? HeldLocks(for: client)
         return try next.begin(&client)
     }
 }
