@@ -37,7 +37,7 @@ package struct JointUpdate {
         // Compresses before locking, so that other threads do not wait for it.
         let prepared = prepare(updates)
         for (update, form) in zip(updates, prepared) where update.readsParts {
-            store.expand(update.key.span, form.0, at: now, within: holding)
+            ValueExpansion(in: store).expand(update.key.span, form.0, at: now, within: holding)
         }
         var failures: [StoreError?] = []
         var isNeeded = [Bool](repeating: false, count: store.shards.count)

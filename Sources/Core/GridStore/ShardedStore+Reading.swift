@@ -41,22 +41,8 @@ extension ShardedStore {
         let isFound = reader.visitEntry(of: key, fingerprint, { $0 <= now }) {
             wasCostly = $0.visit(part, $1, body)
         }
-        if wasCostly { expand(key, fingerprint, at: now) }
+        if wasCostly { ValueExpansion(in: self).expand(key, fingerprint, at: now) }
         return isFound
-    }
-
-    /// Stores a long compressed value uncompressed, for a caller that reads parts of it under the shard lock.
-    ///
-    /// This does not count as a read. Making room may evict any entry of the shard.
-    package func expand(
-        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, within holding: HeldShard? = nil
-    ) {
-        // With pinned entries, there may be nothing to evict for the uncompressed value.
-        guard !shared.pins.pinsAny else { return }
-        let isExpanded = shard(of: fingerprint.slot).withLock(unless: holding) {
-            $0.expand(key, fingerprint, at: now)
-        }
-        if isExpanded, holding == nil { trim(afterWriting: key, at: now) }
     }
 
     /// A copy of the value of a live entry, or `nil` when there is none.

@@ -425,7 +425,9 @@ package struct Executor: Sendable {
         _ rule: UpdateRule, ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at wall: WallTime,
         within holding: HeldShard?
     ) {
-        if rule.editsBits { replica.store.expand(key, fingerprint, at: wall, within: holding) }
+        if rule.editsBits {
+            ValueExpansion(in: replica.store).expand(key, fingerprint, at: wall, within: holding)
+        }
         // A counter at its bound must not be evicted as idle while it refuses requests.
         guard rule.boundsCounter else { return }
         replica.store.visitStoredEntry(

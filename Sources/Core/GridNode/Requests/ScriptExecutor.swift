@@ -117,7 +117,9 @@ struct ScriptExecutor {
     ) -> CacheAnswer? {
         let fingerprint = replica.fingerprint(of: key.span)
         // If this evicts another key of the script, a later read of that declines the script, and a commit checks it again.
-        if extent != .whole { replica.store.expand(key.span, fingerprint, at: wall, within: shard) }
+        if extent != .whole {
+            ValueExpansion(in: replica.store).expand(key.span, fingerprint, at: wall, within: shard)
+        }
         return read(extent, ofKey: key, fingerprint, countsAsRead: false, within: shard).entry
     }
 
