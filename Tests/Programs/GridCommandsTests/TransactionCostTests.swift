@@ -290,24 +290,25 @@ struct TransactionCostTests {
             client.command("MGET seat:199 seat:200 seat:201") == "*3\r\n$6\r\ntaken!\r\n$1\r\n!\r\n$-1\r\n")
     }
 
-    @Test("A script that finds its keys one by one releases its locks in between")
+    @Test(
+        "A script that finds its keys one by one at a slow primary releases its locks in time for other writers"
+    )
     func chainOfKeys() throws {
         let nanoseconds = Atomic<UInt64>(0)
-        let timer = LockTimer {
-            Instant(nanoseconds: nanoseconds.add(20_000_000, ordering: .relaxed).newValue)
-        }
-        let client = try node.connectElsewhere(lockTimer: timer)
+        let client = try node.connectElsewhere(
+            lockTimer: LockTimer { Instant(nanoseconds: nanoseconds.load(ordering: .relaxed)) })
         for number in 0..<20 { client.command("SET k\(number) k\(number + 1)") }
         let script =
             "local key = 'k0' for _ = 1, 20 do key = redis.call('GET', key) or key end return redis.call('INCR', key)"
         client.call(["EVAL", script, "0"])
         var acts: [SlotTransaction.Locking.Act?] = []
-        client.interference = { if case .transaction(let part, _) = $0 { acts.append(part.locking?.act) } }
+        client.interference = { request in
+            nanoseconds.add(250_000_000, ordering: .relaxed)
+            if case .transaction(let part, _) = request { acts.append(part.locking?.act) }
+        }
 
         #expect(client.call(["EVAL", script, "0"]) == ":2\r\n")
-        #expect(
-            acts.split(separator: .release).allSatisfy { $0.count { $0 == .take } <= 6 }
-                && acts.contains(.take))
+        #expect(acts.compactMap(\.self) == [.take, .take, .release, .attempt, .commit])
     }
 
     @Test("After one conflict a script locks its keys before it reads them")

@@ -4,7 +4,7 @@ import GridReplication
 
 /// The key locks of an ``OptimisticTransaction`` that takes them before it reads, and how long it may rely on them.
 struct HeldLocks: Sendable {
-    /// So many times in a row a holder may add keys without releasing its locks, however long that takes.
+    /// After a conflict a holder may add keys so many times in a row without releasing its locks, however long that takes.
     private static let uninterruptedGrowthCount = 3
 
     /// The ID under which the keys are locked.
@@ -40,14 +40,15 @@ struct HeldLocks: Sendable {
     }
 
     /// Notes that more has to be read; returns `false` if the locks must be released first.
-    mutating func grow(for client: borrowing ClientState) -> Bool {
+    mutating func grow(afterConflict: Bool, for client: borrowing ClientState) -> Bool {
         let timer = client.facilities.lockTimer
         let (start, count) = growth ?? (lockedAt ?? timer.now(), 0)
         // An older primary keeps a holder's locks while that waits for further ones, so two holders could wait for each other. And a
         // script that finds its keys one by one must let other writers in before they time out.
         let areKept =
             client.facilities.slotJoining != nil
-            && (count < Self.uninterruptedGrowthCount || timer.trustsLocks(askedForAt: start))
+            && (afterConflict && count < Self.uninterruptedGrowthCount
+                || timer.trustsLocks(askedForAt: start))
         growth = areKept ? (start, count + 1) : nil
         return areKept
     }

@@ -301,7 +301,11 @@ struct OptimisticTransaction: Sendable {
             let requests = raised.requests(for: locks?.holder)
             return locks == nil ? .proceed(requests, then: learning) : .attempt(requests, then: learning)
         }
-        guard next.locks?.grow(for: client) == false else { return try next.begin(&client) }
+        guard next.locks?.grow(afterConflict: conflictCount > 0, for: client) == false else {
+            return try next.begin(&client)
+        }
+        // Locks that were taken out of habit are not worth holding up other writers while the remaining keys are found.
+        if conflictCount == 0 { next.locks = nil }
         return try unlock(&client) { [next] client throws(CommandError) in try next.begin(&client) }
     }
 
