@@ -326,6 +326,31 @@ struct TransactionCostTests {
     }
 
     @Test(
+        "After a conflict a script repeats its trials only on a collection that has changed",
+        arguments: [false, true])
+    func trialsAfterConflict(isChanged: Bool) throws {
+        let (client, rival) = (try node.connectElsewhere(), node.connect())
+        client.fill("SADD", "set") { ["member-\($0)"] }
+        let script = """
+            for _ = 1, 4 do if not redis.call('SPOP', KEYS[2]) then return end end
+            return {redis.call('INCR', KEYS[1]), redis.call('SCARD', KEYS[2])}
+            """
+        var (hasInterfered, laterTrialCount) = (false, 0)
+        client.interference = { request in
+            if hasInterfered, case .update = request { laterTrialCount += 1 }
+            guard case .transaction(let part, _) = request, part.locking?.act == .attempt else { return }
+            guard !exchange(&hasInterfered, with: true) else { return }
+            rival.command("INCR count")
+            if isChanged { rival.command("SADD set another") }
+        }
+
+        let reply = client.call(["EVAL", script, "2", "count", "set"])
+
+        #expect(
+            reply == "*2\r\n:2\r\n:\(isChanged ? 1_497 : 1_496)\r\n" && (laterTrialCount > 0) == isChanged)
+    }
+
+    @Test(
         "A script validates its reads before it commits only if half the lifetime of its locks has passed",
         arguments: [(250, false), (340, true)] as [(UInt64, Bool)])
     func slowScript(roundTripInMilliseconds: UInt64, validates: Bool) throws {

@@ -51,6 +51,8 @@ struct OptimisticTransaction: Sendable {
     private var findings = OptimisticTransactionResults()
     /// The time that `TIME` returned in an interrupted run; the next run reuses it so that it behaves the same.
     private var microseconds: UInt64?
+    /// The client's generator before the first run; every run starts from it, and so makes the same random choices.
+    private var random: SeededRandom?
     private var conflictCount = 0
     /// `nil` if the transaction takes no locks before it reads.
     private var locks: HeldLocks?
@@ -121,10 +123,11 @@ struct OptimisticTransaction: Sendable {
 
     /// Gets the copies that are missing in the way that suits the script, and carries out the commands.
     private func readCopies(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
-        guard let habits = script?.script.habits, locks == nil, entries.isEmpty else {
-            return try read(&client)
-        }
         var next = self
+        next.random = random ?? client.random
+        guard let habits = script?.script.habits, locks == nil, entries.isEmpty else {
+            return try next.read(&client)
+        }
         // A client that tracks keys is told of all declared ones, and so needs their versions.
         if !plan.hasDeferredKeys, guesses, !client.tracksReads,
             habits.usesUndeclaredKeys.holds(by: client.facilities.lockTimer)
@@ -215,9 +218,8 @@ struct OptimisticTransaction: Sendable {
             workspace.events = EventJournal(names: client.eventNames)
         }
         if client.tracksReads { workspace.reads = ReadJournal() }
-        var (replies, failure, random) = (
-            RESPWriter(version: client.reply.version), CommandError?.none, client.random
-        )
+        if let random { client.random = random }
+        var (replies, failure) = (RESPWriter(version: client.reply.version), CommandError?.none)
         let time = microseconds ?? client.facilities.clock.next(since: client.now)
         swap(&client.reply, &replies)
         client.transactionMicroseconds = time
@@ -232,8 +234,6 @@ struct OptimisticTransaction: Sendable {
             return try unlock(&client) { _ throws(CommandError) in throw error }
         }
         guard !workspace.isInterrupted else {
-            // Restore the random generator, so that the next run makes the same random choices.
-            swap(&client.random, &random)
             var next = self
             (next.entries, next.microseconds) = (entries, time)
             // A guess may have led a script into an endless loop, which the true answer would not.
@@ -412,12 +412,11 @@ struct OptimisticTransaction: Sendable {
         return locks.release(keys, for: client, then: ending)
     }
 
-    /// A copy of the transaction without the entries and answers that it has fetched.
+    /// A copy of the transaction without the entries that it has fetched.
     private var restarted: OptimisticTransaction {
         var next = self
-        (next.entries, next.isSnapshot, next.findings, next.microseconds) = (
-            [], true, OptimisticTransactionResults(), nil
-        )
+        (next.entries, next.isSnapshot, next.microseconds) = ([], true, nil)
+        next.findings.forgetClusterQueries()
         return next
     }
 

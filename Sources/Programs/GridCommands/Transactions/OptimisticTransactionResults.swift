@@ -177,4 +177,7 @@ struct OptimisticTransactionResults: Sendable {
         clusterQueries[clusterQuery] = findings
         listedKeyCount += findings.keys.count
     }
+
+    /// Prepares for another attempt; the other answers belong to a version of their key, and serve as long as that does.
+    mutating func forgetClusterQueries() { (clusterQueries, listedKeyCount) = ([:], 0) }
 }
