@@ -55,24 +55,6 @@ struct PipelineTests {
         #expect(harness.chains.map(\.count) == [2])
     }
 
-    @Test("Memcached stores, reads and deletes are under way together, and each is answered in its own way")
-    func memcached() {
-        var configuration = SessionConfiguration.untimed
-        configuration.dialect = .memcached
-        let harness = SessionHarness(configuration: configuration)
-        (harness.replica, harness.takesChains) = (replica, true)
-        let lines = "set a 5 0 1 noreply|x|get a b|add a 0 0 1|y|set b 0 0 1|z|delete a|incr a 1|"
-
-        _ = harness.send(Array(lines.replacing("|", with: "\r\n").utf8))
-        let counts = harness.chains.map(\.count)
-        var replies = ""
-        for _ in 0..<9 where !harness.chains.isEmpty { replies += harness.answerChain(at: 0) }
-
-        #expect(counts == [4, 1])
-        #expect(
-            replies.replacing("\r\n", with: "|") == "VALUE a 5 1|x|END|NOT_STORED|STORED|DELETED|NOT_FOUND|")
-    }
-
     @Test("The request line of HTTP is no pipelined memcached read")
     func memcachedHTTP() {
         var configuration = SessionConfiguration.untimed

@@ -42,6 +42,8 @@ CASES = {
         commands.expiry_in_pipeline,
         pipelines.pipeline_on_few_keys,
         pipelines.pipeline_with_paused_primary,
+        pipelines.memcached_order_across_keys,
+        pipelines.memcached_edits_of_one_key,
         commands.tag_rights,
         commands.script_clock,
         scripts.script_on_hot_key,

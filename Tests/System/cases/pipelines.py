@@ -1,12 +1,16 @@
-"""Pipelines whose commands share a key."""
+"""Pipelines whose commands share a key, or have to keep their order."""
 
 import itertools
 import random
 import signal
 import threading
 import time
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
 from Tests.System.cases.stage import Stage
+from Tests.System.rig.node import Node
 from Tests.System.rig.resp import Command, ErrorReply, Reply
 
 _COUNT = "return redis.call('INCR', KEYS[1])"
@@ -74,3 +78,46 @@ def pipeline_with_paused_primary(stage: Stage) -> None:
             f"{key} counts {total} of {len(counts)}, with {failed} errors and {setbacks} setbacks",
             holds=total <= len(counts) + failed and failed <= 100 and setbacks <= 2,
         )
+
+
+def _ask_memcached(node: Node, lines: Sequence[str]) -> list[str]:
+    """Sends meta commands at once, and returns the lines of the replies."""
+    with closing(node.memcached()) as client:
+        client.socket.sendall("".join(f"{line}\r\n" for line in (*lines, "mn")).encode())
+        return [line.decode() for line in iter(client.read_line, b"MN")]
+
+
+def memcached_order_across_keys(stage: Stage) -> None:
+    """Pipelined memcached stores of different keys take effect in order, which their tokens show."""
+    for node in stage.cluster(3).nodes:
+        lines = [f"ms item:{number} 1 c\r\nx" for number in range(stage.vary(1000))]
+        tokens = [int(reply.removeprefix("HD c")) for reply in _ask_memcached(node, lines)]
+        early = sum(later <= earlier for earlier, later in itertools.pairwise(tokens))
+        stage.report(f"{node.name}: {early} of {len(tokens)} stores came too early", holds=early == 0)
+
+
+def memcached_edits_of_one_key(stage: Stage) -> None:
+    """Pipelined increments share writes; from all nodes at once, each counts once, with its own token."""
+    cluster, count = stage.cluster(3), stage.vary(2000)
+    for node in cluster.nodes:
+        before = cluster.total("accepted_writes_total")
+        _ask_memcached(node, ["ma own N0"] * count)
+        writes = cluster.total("accepted_writes_total") - before
+        stage.report(f"{node.name}: {writes} writes for {count} increments", holds=writes < count / 20)
+    with ThreadPoolExecutor(6) as pool:
+        lines = ["ma shared N0 J1 c v"] * count
+        replies = list(pool.map(lambda node: _ask_memcached(node, lines), cluster.nodes * 2))
+    counted = sorted(
+        (int(number), int(head.rpartition("c")[2]))
+        for own in replies
+        for head, number in itertools.pairwise(own)
+        if head.startswith("VA ")
+    )
+    refused = sum("too much contention" in line for own in replies for line in own)
+    numbers, tokens = [number for number, _ in counted], [token for _, token in counted]
+    stage.report(
+        f"{len(set(numbers))} numbers and {len(set(tokens))} tokens; {refused} of {6 * count} were refused",
+        holds=numbers == list(range(1, 6 * count - refused + 1))
+        and tokens == sorted(set(tokens))
+        and refused < count / 100,
+    )

@@ -71,8 +71,8 @@ private func metaDelete(_ request: RESPRequest, _ client: inout ClientState) thr
     let expiry = try meta.expiry("T", for: client)
     // Where nothing can be marked as stale, a deletion is the safe way to invalidate.
     if meta.has("I"), client.mayMarkItems { deletion.staleExpiry = expiry ?? .keep }
-    return deletion.begin(client) { outcome, client throws(CommandError) in
-        try meta.telling()(outcome.item == nil ? outcome : .done(nil), &client)
+    return deletion.begin(client) { outcome, client in
+        meta.telling()(outcome.item == nil ? outcome : .done(nil), &client)
     }
 }
 
@@ -101,16 +101,12 @@ private func metaDebug(_ request: RESPRequest, _ client: inout ClientState) thro
 {
     let meta = try MetaRequest(request, flagsFrom: 2, to: request.count, known: "b")
     let name = request.text(at: 1)
-    return .proceed([client.read(meta.name)]) { answers, client in
-        guard let entry = answers[0].entry else {
-            client.writeLine("EN")
-            return .replied
-        }
+    return .conclude([client.read(meta.name)]) { answers, client in
+        guard let entry = answers[0].entry else { return client.writeLine("EN") }
         let held = HeldItem(entry, for: client)
         client.writeLine(
             "ME \(name) exp=\(held.secondsToLive(at: client.now)) cas=\(held.token) size=\(entry.value.count)"
         )
-        return .replied
     }
 }
 
@@ -128,7 +124,7 @@ extension MetaRequest {
     }
 
     /// Answers with the code for the outcome of a change.
-    fileprivate func telling(tokenOfFailure token: UInt64? = nil) -> ItemContinuation {
+    fileprivate func telling(tokenOfFailure token: UInt64? = nil) -> ItemReply {
         { outcome, client in
             switch outcome {
             case .done(let held?) where has("v"): write(held, to: &client)
@@ -137,7 +133,6 @@ extension MetaRequest {
             case .exists: write("EX", token: token, to: &client)
             case .notFound: write("NF", token: token, to: &client)
             }
-            return .replied
         }
     }
 

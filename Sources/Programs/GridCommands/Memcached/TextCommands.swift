@@ -47,7 +47,7 @@ private func number(_ request: RESPRequest, at index: Int) throws(CommandError) 
 private func name(_ request: RESPRequest) -> [UInt8] { KeySpace.zero.name(of: request.bytes(at: 1)) }
 
 /// Answers with the word for the outcome; `success` is that for a change that was made.
-private func telling(_ success: String) -> ItemContinuation {
+private func telling(_ success: String) -> ItemReply {
     { outcome, client in
         switch outcome {
         case .done: client.writeLine(success)
@@ -55,7 +55,6 @@ private func telling(_ success: String) -> ItemContinuation {
         case .exists: client.writeLine("EXISTS")
         case .notFound: client.writeLine("NOT_FOUND")
         }
-        return .replied
     }
 }
 
@@ -70,7 +69,7 @@ private func write(_ held: HeldItem, under key: [UInt8], tellsToken: Bool, to cl
 private func getItems(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
     let keys = request.bytes(from: 1)
     let tellsToken = request.isKeyword("GETS", at: 0)
-    return .proceed(keys.map { client.read(KeySpace.zero.name(of: $0)) }) {
+    return .conclude(keys.map { client.read(KeySpace.zero.name(of: $0)) }) {
         answers, client throws(CommandError) in
         let maximum = client.configuration.maximumReplyByteCount
         if let error = CombinedReply.values.excess(of: answers, over: maximum) { throw error }
@@ -79,7 +78,6 @@ private func getItems(_ request: RESPRequest, _ client: inout ClientState) -> Co
             write(HeldItem(entry, for: client), under: key, tellsToken: tellsToken, to: &client)
         }
         client.writeLine("END")
-        return .replied
     }
 }
 
@@ -152,8 +150,8 @@ private func addToItem(
     }
     let arithmetic = ItemArithmetic(
         key: name(request), amount: amount, isIncrement: request.isKeyword("INCR", at: 0))
-    return arithmetic.begin(client) { outcome, client throws(CommandError) in
-        try telling(String(decoding: outcome.item?.item.data ?? [], as: UTF8.self))(outcome, &client)
+    return arithmetic.begin(client) { outcome, client in
+        telling(String(decoding: outcome.item?.item.data ?? [], as: UTF8.self))(outcome, &client)
     }
 }
 
@@ -163,7 +161,7 @@ private func touchItem(
 ) throws(CommandError) -> CommandOutcome {
     heed(request, at: 3, &client)
     let expiry = client.expiry(afterSeconds: try number(request, at: 2))
-    return ItemTouch(key: name(request), expiry: expiry).begin(client, then: telling("TOUCHED"))
+    return ItemTouch(key: name(request), expiry: expiry).begin(client, then: ending(with: telling("TOUCHED")))
 }
 
 /// `flush_all [exptime] [noreply]`.

@@ -55,6 +55,8 @@ struct ClientState: Sendable {
     var isSilent = false
     /// The header of the command in progress, if the client speaks the binary protocol of memcached.
     var binaryFrame: BinaryFrame?
+    /// The memcached commands that have been taken together, until all have their replies.
+    var itemRun: ItemRun?
     /// How many of the next commands get no reply because of `CLIENT REPLY`; `.max` for all.
     var mutedCommandCount = 0
     var hasSubscribed = false
@@ -134,7 +136,8 @@ struct ClientState: Sendable {
         -> CommandOutcome?
     {
         do throws(CommandError) {
-            if let isUpdate, let error = CommandError(failuresOf: answers, isUpdate: isUpdate) { throw error }
+            guard let isUpdate else { return try continuation(answers, &self) }
+            if let error = CommandError(failuresOf: answers, isUpdate: isUpdate) { throw error }
             return try continuation(configuration.dialect == .memcached ? answers.asItems : answers, &self)
         } catch {
             write(error)

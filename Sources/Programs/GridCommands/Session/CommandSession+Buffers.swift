@@ -5,6 +5,7 @@ extension CommandSession {
         // Mutating for the same reason as ``output``.
         mutating get {
             parser.bufferedByteCount + pipeline.byteCount + client.transaction.queuedByteCount
+                + (client.itemRun?.byteCount ?? 0)
         }
     }
 

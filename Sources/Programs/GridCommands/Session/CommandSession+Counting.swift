@@ -11,9 +11,9 @@ extension CommandSession {
 
     /// Logs a finished command of a transaction if it was slow.
     mutating func noteWait(until now: WallTime) {
-        // `endCall` logs a finished top-level call, and the pipeline logs its own commands.
+        // `endCall` logs a finished top-level call, and the pipeline and an `ItemRun` log their own commands.
         guard call.beganAt == nil || isWithinCommand else { return }
-        if pipeline.isEmpty { call.endPart(parser.request, of: client, at: now) }
+        if pipeline.isEmpty, client.itemRun == nil { call.endPart(parser.request, of: client, at: now) }
         call.hasWaited = false
     }
 

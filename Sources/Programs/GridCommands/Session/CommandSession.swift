@@ -28,8 +28,8 @@ package import GridStore
 ///     }
 ///
 /// Replies keep the order of the requests. Keyed commands and scripts with one key run concurrently in a ``Pipeline``. Any other
-/// command waits for those before it, and then runs alone. While a command waits for its answers, the driver may keep passing in
-/// bytes; ``bufferedByteCount`` tells it when to stop reading.
+/// command waits for those before it, and then runs alone or in an ``ItemRun``. While a command waits for its answers, the driver
+/// may keep passing in bytes; ``bufferedByteCount`` tells it when to stop reading.
 package struct CommandSession: ~Copyable {
     let table: CommandTable
     var parser: RESPParser
@@ -114,7 +114,7 @@ package struct CommandSession: ~Copyable {
 
     /// Whether a command has begun whose last reply is not written.
     package var isWithinCommand: Bool {
-        isAwaitingAnswer || followUp != nil || client.transaction.isExecuting
+        isAwaitingAnswer || followUp != nil || client.transaction.isExecuting || client.itemRun != nil
     }
 
     /// Whether the command in progress has been blocked, and has yet to end.
@@ -177,7 +177,11 @@ package struct CommandSession: ~Copyable {
                 if let step = beginQueuedCommand(at: now) { return step }
                 continue
             }
-            if client.facilities.users != nil { adjustLimits() }
+            if client.itemRun != nil {
+                followUp = ItemRun.advance(&client, countingIn: tally, &commandCount, at: now)
+                continue
+            }
+            if client.facilities.users != nil { parser.adoptLimits(of: client) }
             if client.anonymousCommandCount >= ClientState.maximumAnonymousCommandCount {
                 phase = .closing
                 continue
@@ -204,11 +208,17 @@ package struct CommandSession: ~Copyable {
                 continue
             }
 
-            if let replica, beginKeyedCommand(by: replica, at: now) { continue }
+            if let replica,
+                pipeline.take(from: parser, for: &client, at: replica, tally, now, waking: &wokenOutboxes)
+            {
+                commandCount += 1
+                continue
+            }
             guard pipeline.isEmpty else {
                 parser.holdRequest()
                 return pipeline.nextWait()
             }
+            if let replica, ItemRun.take(from: &parser, for: &client, at: replica, tally) { continue }
             if let end = client.pauseEnd(of: parser.request, in: table, at: now)
                 ?? client.throttleEnd(of: parser.request, in: table, at: now)
                 ?? largeReplies.end(of: parser.request, number: commandCount, from: client, at: now)
@@ -233,20 +243,6 @@ package struct CommandSession: ~Copyable {
             of: &parser, for: &client, into: &pipeline, within: &slice, waking: &wokenOutboxes)
         commandCount += UInt64(count)
         return count > 0
-    }
-
-    /// Answers the parser's current request or adds it to the pipeline; returns `false` if the request must run alone.
-    private mutating func beginKeyedCommand(by replica: Replica, at now: WallTime) -> Bool {
-        let isTaken = pipeline.take(
-            from: parser, for: &client, at: replica, tally, now, waking: &wokenOutboxes)
-        if isTaken { commandCount += 1 }
-        return isTaken
-    }
-
-    /// Selects the parser limits for the next request, which depend on whether the client has authenticated.
-    private mutating func adjustLimits() {
-        let limits = isAnonymous ? .beforeAuthentication : client.configuration.limits
-        if parser.limits != limits { parser.limits = limits }
     }
 
     /// Begins the command that the parser holds; returns what it needs from outside, if anything.
@@ -308,7 +304,8 @@ package struct CommandSession: ~Copyable {
             return carryOut(optimisticTransaction.begun(&client), by: replica, at: now)
         }
         let executor = client.decidesAtOnce ? replica.map(Executor.init) : nil
-        guard case .proceed(let requests, let part, let continuation) = outcome, requests.count == 1,
+        guard case .proceed(let requests, let part, let continuation) = outcome.proceeding,
+            requests.count == 1,
             let answer = executor?.answer(requests[0], part: part, at: now, waking: &wokenOutboxes)
         else { return carryOut(outcome) }
         localReads.note(answer, to: requests[0], ofCommand: commandCount)
@@ -337,6 +334,8 @@ package struct CommandSession: ~Copyable {
             let isUpdate = requests.contains(where: \.isUpdate)
             phase = .awaitingFollowUp(continuation, isUpdate: isUpdate, part: part)
             return performAll(requests, isUpdate: isUpdate)
+        case .conclude:
+            return begin(outcome.proceeding)
         case .attempt(let requests, let continuation):
             phase = .awaitingFollowUp(continuation, isUpdate: nil)
             return performAll(requests, isUpdate: requests.contains(where: \.isUpdate))
@@ -467,5 +466,13 @@ package struct CommandSession: ~Copyable {
         } else {
             client.write(answer)
         }
+    }
+}
+
+extension RESPParser {
+    /// Selects the limits for the next request, which depend on whether the client has authenticated.
+    fileprivate mutating func adoptLimits(of client: borrowing ClientState) {
+        let wanted = client.user == nil ? .beforeAuthentication : client.configuration.limits
+        if limits != wanted { limits = wanted }
     }
 }

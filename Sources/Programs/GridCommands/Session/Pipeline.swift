@@ -155,6 +155,14 @@ struct Pipeline: Sendable {
         return false
     }
 
+    /// Whether a request could overtake an unanswered one for another key, and either of them is an update.
+    func couldReorder(_ key: KeyFingerprint, isUpdate: Bool) -> Bool {
+        guard isUpdate || openUpdateCount > 0 else { return false }
+        return steps[firstStep...].contains {
+            $0.hash != key.hash && $0.state != .answered && (isUpdate || $0.isUpdate)
+        }
+    }
+
     // MARK: Adding
 
     /// Begins a command that was received as `spelling`; its steps and ``endCommand(replying:of:since:spelling:at:)`` follow.

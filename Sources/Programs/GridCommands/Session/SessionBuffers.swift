@@ -23,7 +23,7 @@ package struct SessionBuffers {
             + client.transaction.queue.count * Self.queuedCommandByteCount
         let answers = pipeline.byteCount < Self.searchedByteCount ? 0 : pipeline.answerByteCount
         answerByteCount = answers < Self.searchedByteCount ? 0 : answers
-        pipelinedByteCount = pipeline.byteCount - answerByteCount
+        pipelinedByteCount = pipeline.byteCount - answerByteCount + (client.itemRun?.byteCount ?? 0)
         heldMessageByteCount = client.heldPushes.byteCount + (client.lateMessages?.writer.byteCount ?? 0)
         unsentByteCount = client.reply.byteCount + client.reply.heldByteCount + heldMessageByteCount
     }

@@ -100,7 +100,7 @@ struct TransactionPlan: Sendable {
                 return add([request], .one(reply), reading: reply.part, &client)
             case .performAll(let requests, let reply):
                 return add(requests, .several(reply, count: requests.count), reading: reply.part, &client)
-            case .proceed, .attempt, .runOptimistically, .block:
+            case .proceed, .conclude, .attempt, .runOptimistically, .block:
                 return .dependsOnEntries
             case .clusterQuery, .track, .invalidate, .administer, .resubscribe, .monitor, .close:
                 return .isAboutMore

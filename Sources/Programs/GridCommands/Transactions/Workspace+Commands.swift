@@ -78,7 +78,7 @@ extension Workspace {
                 client.reply.writeError(error.message)
             }
             return .replied
-        case .attempt, .track, .invalidate, .administer, .resubscribe, .monitor, .close:
+        case .conclude, .attempt, .track, .invalidate, .administer, .resubscribe, .monitor, .close:
             return .impossible
         }
     }

@@ -70,6 +70,19 @@ final class LoneNode {
         return harness
     }
 
+    /// A new memcached client of a sidecar that owns nothing; the nodes share a clock, as messages would carry it.
+    func connectMemcachedThroughSidecar(tally: CommandTally? = nil) -> SessionHarness {
+        let other = Replica(
+            node: NodeID(name: "entry", epoch: 1), store: ShardedStore(replica.store.configuration),
+            clock: replica.clock)
+        var configuration = SessionConfiguration.untimed
+        configuration.dialect = .memcached
+        let harness = SessionHarness(
+            configuration: configuration, facilities: ClientFacilities(replica: other), tally: tally)
+        (harness.node, harness.replica) = (self, other)
+        return harness
+    }
+
     func answer(_ request: CacheRequest, at now: WallTime) -> CacheAnswer {
         var effects = DataPlaneEffects()
         return switch plane.begin(request, at: Self.moment(now), into: &effects) {

@@ -14,6 +14,10 @@ typealias ClusterQueryContinuation =
     @Sendable (_ findings: ClusterQueryResults, _ client: inout ClientState) throws(CommandError) ->
     CommandOutcome
 
+/// Writes the reply of a command from the answers to its last requests.
+typealias CommandConclusion =
+    @Sendable (_ answers: [CacheAnswer], _ client: inout ClientState) throws(CommandError) -> Void
+
 /// What a command needs after its handler ran.
 enum CommandOutcome: Sendable {
     /// Nothing: the reply is written.
@@ -24,6 +28,8 @@ enum CommandOutcome: Sendable {
     case performAll([CacheRequest], then: CombinedReply)
     /// The answers to these requests, of which there is at least one; then whatever follows from them.
     case proceed([CacheRequest], reading: ValuePart = .whole, then: CommandContinuation)
+    /// The answers to these requests, of which there is at least one; then this writes the reply, so later commands need not wait.
+    case conclude([CacheRequest], then: CommandConclusion)
     /// Like ``proceed(_:then:)``, but the continuation also receives failed answers.
     case attempt([CacheRequest], then: CommandContinuation)
     /// To run on copies of its keys, which are those of the enclosing script or transaction if there is one.
@@ -43,6 +49,15 @@ enum CommandOutcome: Sendable {
     case resubscribe([SubscriptionChange])
     /// The connection is to be closed after the reply that is written.
     case close
+
+    /// The outcome with ``conclude(_:then:)`` expressed as ``proceed(_:reading:then:)``.
+    var proceeding: CommandOutcome {
+        guard case .conclude(let requests, let conclusion) = self else { return self }
+        return .proceed(requests) { answers, client throws(CommandError) in
+            try conclusion(answers, &client)
+            return .replied
+        }
+    }
 }
 
 /// Everything that is known of one command: one row of the ``CommandTable``.

@@ -26,12 +26,12 @@ struct BinaryCommand: Sendable {
         if let defect = frame.defect { return try refuse(defect, &client) }
         switch frame.opcode.command {
         case .get:
-            return .proceed([client.read(name)]) { answers, client in
+            return .conclude([client.read(name)]) { answers, client in
                 tell(answers[0].entry.map { HeldItem($0, for: client) }, &client)
             }
         case .getAndTouch, .touch:
             let touch = ItemTouch(key: name, expiry: expiry(at: 0, client))
-            return touch.begin(client) { outcome, client in tell(outcome.item, &client) }
+            return touch.begin(client, then: ending { outcome, client in tell(outcome.item, &client) })
         case .set: return store(.set, client)
         case .add: return store(.add, client)
         case .replace: return store(.replace, client)
@@ -46,10 +46,11 @@ struct BinaryCommand: Sendable {
             guard !key.isEmpty else { return .administer(.listStatistics) }
             // The statistics groups of memcached are accepted, but are empty here.
             let groups = ["settings", "items", "slabs", "sizes", "conns", "detail", "reset", "extstore"]
-            guard groups.contains(where: { key.starts(with: $0.utf8) }) else {
-                return tell(.notFound, &client)
+            if groups.contains(where: { key.starts(with: $0.utf8) }) {
+                frame.writeSuccess(to: &client.reply)
+            } else {
+                tell(.notFound, &client)
             }
-            frame.writeSuccess(to: &client.reply)
         case .nothing, .verbosity:
             frame.writeSuccess(to: &client.reply)
         case .version:
@@ -121,38 +122,33 @@ struct BinaryCommand: Sendable {
             var number: [UInt8] = []
             number.append(
                 bigEndian: UInt64(String(decoding: outcome.item?.item.data ?? [], as: UTF8.self)) ?? 0)
-            return tell(outcome, value: number, &client)
+            tell(outcome, value: number, &client)
         }
     }
 
     /// Answers a change; `value` goes with a success.
-    private func tell(_ outcome: ItemOutcome, value: [UInt8] = [], _ client: inout ClientState)
-        -> CommandOutcome
-    {
+    private func tell(_ outcome: ItemOutcome, value: [UInt8] = [], _ client: inout ClientState) {
         switch outcome {
         case .done(let held): frame.writeSuccess(value: value, token: held?.token ?? 0, to: &client.reply)
         case .notStored: frame.write(.notStored, saying: "Not stored", to: &client.reply)
         case .exists: frame.write(.exists, saying: "Key exists", to: &client.reply)
         case .notFound: frame.write(.notFound, saying: "Not found", to: &client.reply)
         }
-        return .replied
     }
 
     /// Answers a read or a touch.
-    private func tell(_ held: HeldItem?, _ client: inout ClientState) -> CommandOutcome {
+    private func tell(_ held: HeldItem?, _ client: inout ClientState) {
         let opcode = frame.opcode
         guard let held else {
-            guard !opcode.isQuiet else { return .replied }
+            guard !opcode.isQuiet else { return }
             guard opcode.tellsKey else { return tell(.notFound, &client) }
-            frame.write(.notFound, key: key, to: &client.reply)
-            return .replied
+            return frame.write(.notFound, key: key, to: &client.reply)
         }
         var flags: [UInt8] = []
         flags.append(bigEndian: held.item.flags)
         frame.write(
             .success, extras: flags, key: opcode.tellsKey ? key : [],
             value: opcode.command == .touch ? [] : held.item.data, token: held.token, to: &client.reply)
-        return .replied
     }
 
     // MARK: Users

@@ -62,9 +62,20 @@ enum ItemOutcome: Hashable, Sendable {
     var item: HeldItem? { if case .done(let item) = self { item } else { nil } }
 }
 
+/// Replies with the outcome of a change.
+typealias ItemReply = @Sendable (_ outcome: ItemOutcome, _ client: inout ClientState) -> Void
+
 /// Replies with the outcome of a change, or continues the command.
 typealias ItemContinuation =
     @Sendable (_ outcome: ItemOutcome, _ client: inout ClientState) throws(CommandError) -> CommandOutcome
+
+/// The continuation that ends a command with `reply`.
+func ending(with reply: @escaping ItemReply) -> ItemContinuation {
+    { outcome, client in
+        reply(outcome, &client)
+        return .replied
+    }
+}
 
 extension EntryUpdate.ExpiryChange {
     /// The expiry that an entry has after the change.

@@ -12,7 +12,7 @@ struct ItemArithmetic: Sendable {
     var firstExpiry: EntryUpdate.ExpiryChange?
     var firstNumber: UInt64 = 0
 
-    func begin(_ client: ClientState, then finish: @escaping ItemContinuation) -> CommandOutcome {
+    func begin(_ client: ClientState, then reply: @escaping ItemReply) -> CommandOutcome {
         ItemEdit(key: key) { entry, _, client throws(CommandError) in
             guard let entry else {
                 return firstExpiry.map { .store(Array("\(firstNumber)".utf8), expiry: $0) }
@@ -21,6 +21,6 @@ struct ItemArithmetic: Sendable {
             let held = HeldItem(entry, for: client)
             if let token, token != held.token { return .leave(.exists) }
             return .store(try held.item.adding(amount, isIncrement: isIncrement).value, expiry: expiry)
-        }.begin(client, then: finish)
+        }.begin(client, then: ending(with: reply))
     }
 }

@@ -15,15 +15,15 @@ struct ItemDeletion: Sendable {
     /// If set, the item is marked as stale and gets this expiry, instead of being deleted.
     var staleExpiry: EntryUpdate.ExpiryChange?
 
-    func begin(_ client: ClientState, then finish: @escaping ItemContinuation) -> CommandOutcome {
+    func begin(_ client: ClientState, then reply: @escaping ItemReply) -> CommandOutcome {
         guard token == nil, staleExpiry == nil else {
             return ItemEdit(key: key, seesLeases: seesLeases) { entry, _, client in decide(entry, client) }
-                .begin(client, then: finish)
+                .begin(client, then: ending(with: reply))
         }
         var deletion = EntryUpdate(key: key, condition: .ifPresent, value: .delete)
         if seesLeases, client.mayMarkItems { deletion.labelling = .leasing }
-        return .proceed([client.change(deletion)]) { answers, client throws(CommandError) in
-            try finish(answers[0].update.isApplied ? .done(nil) : .notFound, &client)
+        return .conclude([client.change(deletion)]) { answers, client in
+            reply(answers[0].update.isApplied ? .done(nil) : .notFound, &client)
         }
     }
 

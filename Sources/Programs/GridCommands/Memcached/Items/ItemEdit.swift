@@ -36,7 +36,8 @@ struct ItemEdit: Sendable {
         _ number: Int, after replaced: FoundEntry?, _ client: ClientState,
         _ finish: @escaping ItemContinuation
     ) -> CommandOutcome {
-        .proceed([look(client)]) { answers, client throws(CommandError) in
+        .proceed([Self.look(at: key, seesLeases: seesLeases, client)]) {
+            answers, client throws(CommandError) in
             let found = try self.entry(in: answers[0], client)
             let entry = found?.kind == nil ? found : nil
             let decision = try decide(entry, replaced, client)
@@ -54,7 +55,8 @@ struct ItemEdit: Sendable {
         }
     }
 
-    private func look(_ client: ClientState) -> CacheRequest {
+    /// The read at the primary on which a conditional write can build.
+    static func look(at key: [UInt8], seesLeases: Bool, _ client: ClientState) -> CacheRequest {
         seesLeases && client.mayMarkItems
             ? .update(LeaseClaim.look(at: key), concern: .one)
             : client.decide(SlotTransaction(steps: [.read(key: key)]))

@@ -24,17 +24,17 @@ struct ItemStorage: Sendable {
 
     private var isExtension: Bool { mode == .append || mode == .prepend }
 
-    func begin(_ client: ClientState, then finish: @escaping ItemContinuation) -> CommandOutcome {
+    func begin(_ client: ClientState, then reply: @escaping ItemReply) -> CommandOutcome {
         guard token == nil, !isExtension else {
             return ItemEdit(key: key, seesLeases: !isExtension) { entry, _, client in decide(entry, client) }
-                .begin(client, then: finish)
+                .begin(client, then: ending(with: reply))
         }
         let condition: EntryUpdate.Condition = mode == .set ? .always : mode == .add ? .ifAbsent : .ifPresent
         let update = EntryUpdate(key: key, condition: condition, value: .store(item.value), expiry: expiry)
-        return .proceed([client.change(update)]) { answers, client throws(CommandError) in
-            guard let version = answers[0].update.version else { return try finish(.notStored, &client) }
+        return .conclude([client.change(update)]) { answers, client in
+            guard let version = answers[0].update.version else { return reply(.notStored, &client) }
             let held = HeldItem(item: item, token: version.timestamp.packed, expiry: expiry.applied(to: nil))
-            return try finish(.done(held), &client)
+            reply(.done(held), &client)
         }
     }
 
