@@ -55,6 +55,21 @@ struct PipelineTests {
         #expect(harness.chains.map(\.count) == [2])
     }
 
+    @Test("A tracking client's writes of one key form a chain, and its other commands wait")
+    func tracking() {
+        harness.takesChains = true
+        harness.command("CLIENT TRACKING on")
+
+        harness.pipeline(["INCR a", "INCR a", "INCR a", "INCR b", "INCR b", "GET b", "DEL c d", "INCR c"])
+        let first = harness.chains.map(\.count)
+        let replies = harness.answerChain(at: 0)
+
+        #expect([first, harness.chains.map(\.count)] == [[3], [2]])
+        #expect(
+            replies + harness.answerChain(at: 0) == ":1\r\n:2\r\n:3\r\n:1\r\n:2\r\n$1\r\n2\r\n:0\r\n:1\r\n")
+        #expect(harness.requests.count == 4)
+    }
+
     @Test("The request line of HTTP is no pipelined memcached read")
     func memcachedHTTP() {
         var configuration = SessionConfiguration.untimed

@@ -194,8 +194,11 @@ struct ClientState: Sendable {
 
     /// Whether a permitted Redis command just runs and replies: no tracking, `MULTI`, subscription or muted reply is in effect.
     @inline(__always)
-    var actsDirectly: Bool {
-        tracking.mode == nil && !transaction.isQueueing
+    var actsDirectly: Bool { tracking.mode == nil && actsDirectlyButForTracking }
+
+    @inline(__always)
+    var actsDirectlyButForTracking: Bool {
+        !transaction.isQueueing
             && subscriptions.isEmpty && configuration.dialect == .redis && mutedCommandCount == 0
     }
 

@@ -27,9 +27,11 @@ struct KeyedRun: ~Copyable {
     @inline(__always)
     init?(
         for client: borrowing ClientState, at replica: Replica, countingIn tally: CommandTally,
-        at now: WallTime
+        at now: WallTime, despiteTracking: Bool = false
     ) {
-        guard client.actsDirectly, client.facilities.supervision.isIdle, replica.servesUsers else {
+        guard despiteTracking ? client.actsDirectlyButForTracking : client.actsDirectly,
+            client.facilities.supervision.isIdle, replica.servesUsers
+        else {
             return nil
         }
         (executor, self.tally, self.now) = (Executor(replica), tally, now)
@@ -342,7 +344,27 @@ extension Pipeline {
             return MemcachedRun(replica: replica, tally: tally, now: now)
                 .takeRequest(of: parser, for: &client, into: &self, waking: &woken)
         }
-        guard var run = KeyedRun(for: client, at: replica, countingIn: tally, at: now) else { return false }
-        return run.takeRequest(of: parser, for: &client, into: &self, waking: &woken)
+        let key = client.tracking.ignoresWrites ? soleWrittenKey(in: parser, of: client, tally.table) : nil
+        guard
+            var run = KeyedRun(
+                for: client, at: replica, countingIn: tally, at: now, despiteTracking: key != nil),
+            run.takeRequest(of: parser, for: &client, into: &self, waking: &woken)
+        else { return false }
+        // The commands of a tracking client take effect in order across keys.
+        if let key, !isEmpty { confine(to: replica.fingerprint(of: key.span)) }
+        return true
+    }
+
+    /// The stored name of the key, if the parser holds a write of one key that is pipelined with other commands.
+    @inline(never)
+    private func soleWrittenKey(
+        in parser: borrowing RESPParser, of client: borrowing ClientState, _ table: CommandTable
+    ) -> [UInt8]? {
+        guard !isEmpty || !parser.isDrained, parser.request.refusal == nil,
+            let (row, firstKey) = table.keyedRow(of: parser.request), !table.keyedForms[row].isScript,
+            table.commands[row].flags.contains(.writes),
+            table.commands[row].keys.indices(in: parser.request).count == 1
+        else { return nil }
+        return client.keySpace.name(of: parser.request.bytes(at: firstKey))
     }
 }

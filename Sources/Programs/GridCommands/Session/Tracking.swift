@@ -32,6 +32,9 @@ package struct Tracking: Hashable, Sendable {
 
     package var isOn: Bool { mode != nil }
 
+    /// Whether tracking is on and has no part in the client's next command, if that is a write.
+    var ignoresWrites: Bool { isOn && mode != .broadcast && !excludesOwnChanges && exception == nil }
+
     /// Notes the start of a command that is not queued; as in Redis, an override outlasts `CLIENT` and covers a whole transaction.
     mutating func noteBeginning(of request: RESPRequest) {
         guard exception == .next else { return exception = nil }
