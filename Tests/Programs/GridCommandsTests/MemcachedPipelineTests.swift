@@ -80,6 +80,7 @@ struct MemcachedPipelineTests {
         ])
     func rounds(lines: String) {
         other.ask("set a 3 0 3|500|")
+        client.interference = { [unowned client] _ in client.now = client.now + .milliseconds(2) }
 
         client.ask(times(80, lines))
 

@@ -25,6 +25,8 @@ struct ItemRehearsal: Sendable {
     /// The replies of the commands before the ``lastWrite``, or of all that the copy could answer if there is none.
     private(set) var replies: [RESPWriter] = []
     private(set) var lastWrite: Write?
+    /// How many commands behind the ``lastWrite`` have ended without a write.
+    private(set) var trailingCount = 0
     private(set) var replyByteCount = 0
     private var valueByteCount = 0
 
@@ -40,7 +42,9 @@ struct ItemRehearsal: Sendable {
             replies.append(exchange(&client.reply, with: RESPWriter()))
         }
         client.reply = output
-        if let lastWrite { replies.removeSubrange(lastWrite.index...) }
+        guard let lastWrite else { return }
+        trailingCount = max(replies.count - lastWrite.index - 1, 0)
+        replies.removeSubrange(lastWrite.index...)
     }
 
     /// Answers the requests of a command; returns whether it has ended.

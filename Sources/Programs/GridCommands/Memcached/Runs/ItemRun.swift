@@ -139,7 +139,7 @@ struct ItemRun: Sendable {
                 return nil
             }
             reply(from: rehearsal, &client, tally, at: now)
-            return resume(write, as: version, on: rehearsal.copy, &client, tally, at: now)
+            return resume(write, as: version, of: rehearsal, &client, tally, at: now)
         case .alone:
             endCommand(&client, tally, at: now)
             shareCount = max(shareCount, 2)
@@ -201,10 +201,11 @@ struct ItemRun: Sendable {
 
     /// Goes on with the command that has written last, now that the primary has made the write.
     private mutating func resume(
-        _ write: ItemRehearsal.Write, as version: Version, on copy: ItemCopy, _ client: inout ClientState,
+        _ write: ItemRehearsal.Write, as version: Version, of rehearsal: ItemRehearsal,
+        _ client: inout ClientState,
         _ tally: CommandTally, at now: WallTime
     ) -> CommandOutcome? {
-        var (copy, result) = (copy, write.result)
+        var (copy, result) = (rehearsal.copy, write.result)
         copy.noteUpdate(as: version)
         if result.isApplied { result.version = version }
         shareCount = min(2 * shareCount, Self.maximumCommandCount)
@@ -217,6 +218,9 @@ struct ItemRun: Sendable {
             return rest
         }
         endCommand(&client, tally, at: now)
+        // These keep the time of the rehearsal; at a later one, each `touch` would have a new expiry to write.
+        let trailing = ItemRehearsal(of: members.prefix(rehearsal.trailingCount), on: copy, for: &client)
+        if trailing.lastWrite == nil { reply(from: trailing, &client, tally, at: now) }
         state = .holding(copy)
         return nil
     }
