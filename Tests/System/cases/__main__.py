@@ -42,6 +42,7 @@ CASES = {
         commands.expiry_in_pipeline,
         pipelines.pipeline_on_few_keys,
         pipelines.pipeline_with_paused_primary,
+        pipelines.pipeline_beside_broadcast_client,
         pipelines.memcached_order_across_keys,
         pipelines.memcached_edits_of_one_key,
         commands.tag_rights,

@@ -2,6 +2,7 @@
 
 import itertools
 import random
+import re
 import signal
 import threading
 import time
@@ -11,7 +12,7 @@ from contextlib import closing
 
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.node import Node
-from Tests.System.rig.resp import Command, ErrorReply, Reply
+from Tests.System.rig.resp import Command, ErrorReply, Reply, RESPClient
 
 _COUNT = "return redis.call('INCR', KEYS[1])"
 
@@ -78,6 +79,23 @@ def pipeline_with_paused_primary(stage: Stage) -> None:
             f"{key} counts {total} of {len(counts)}, with {failed} errors and {setbacks} setbacks",
             holds=total <= len(counts) + failed and failed <= 100 and setbacks <= 2,
         )
+
+
+def _sent_messages(client: RESPClient) -> int:
+    return int(re.findall(r"sent_messages:(\d+)", str(client.call("INFO", "everything")))[0])
+
+
+def pipeline_beside_broadcast_client(stage: Stage) -> None:
+    """A client that tracks a prefix does not split the chains of other keys."""
+    cluster, count = stage.cluster(4), 2000
+    for node in cluster.nodes:
+        tracker, client = stage.client(node), stage.client(node)
+        tracker.call("CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", "cached:")
+        client.call("INCR", "count")
+        before = _sent_messages(client)
+        client.pipeline([("INCR", "count")] * count)
+        messages = _sent_messages(client) - before
+        stage.report(f"{node.name}: {messages} messages for {count} increments", holds=messages < count / 2)
 
 
 def _ask_memcached(node: Node, lines: Sequence[str]) -> list[str]:

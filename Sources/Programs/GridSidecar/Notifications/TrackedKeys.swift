@@ -141,7 +141,10 @@ final class TrackedKeys: Sendable {
 
     /// Whether a request for this key, of a client that tracks nothing itself, has to be noted.
     func concerns(_ name: Span<UInt8>) -> Bool {
-        hasPrefixes.load(ordering: .relaxed) || table.contains(ChangeWatch.hash(of: name))
+        guard !table.contains(ChangeWatch.hash(of: name)) else { return true }
+        guard hasPrefixes.load(ordering: .relaxed) else { return false }
+        let name = [UInt8](copying: name)
+        return isForeign(name) && !trackers(withPrefixOf: KeySpace.key(named: name)).isEmpty
     }
 
     /// Records that a client, tracking or not, is about to send this request.
