@@ -101,6 +101,14 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
         return result
     }
 
+    /// Applies `event`, and sends its messages without waiting for the end of the loop's iteration.
+    func runAndFlush(_ event: (inout Machine, Moment, inout Machine.Effects) -> Void) {
+        run(mayWait: true, event)
+        let linkEffects = effects.links
+        performEffects()
+        transport.flush(after: linkEffects)
+    }
+
     /// Hands over a connection whose hello was accepted.
     func accept(_ peer: AcceptedPeer, over connection: any HandedOverStream) {
         // If the connection broke meanwhile, the peer reconnects when it needs to.

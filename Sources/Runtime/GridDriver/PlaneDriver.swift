@@ -164,7 +164,7 @@ package final class PlaneDriver: @unchecked Sendable {
             for ticket in tickets { source.receive(.failed(.shuttingDown), for: ticket) }
             return
         }
-        var obstacle: RequestLane?
+        var (obstacle, followerCount) = (RequestLane?.none, 0)
         let receiver: any AnswerReceiver = source
         driver.run(mayWait: isGathering) { plane, now, effects in
             feed { request, key, operand, ticket in
@@ -185,8 +185,13 @@ package final class PlaneDriver: @unchecked Sendable {
                     request, key: key, operand: operand, named: OperationID(rawValue: waiter.rawValue),
                     at: now,
                     into: &effects)
+                if case .follower = request.chainPlace { followerCount += 1 }
                 return true
             }
+        }
+        // The primary can execute a long chain while the source writes replies and parses the next one.
+        if followerCount >= KeyRequest.maximumFollowerCount {
+            driver.runAndFlush { $0.sendRequestBatches(at: $1, into: &$2) }
         }
         if let obstacle { gate.wait(in: obstacle, isUrgent: source.isLight) { source.resumeRequests() } }
     }

@@ -80,6 +80,11 @@ package final class LinkTransport: @unchecked Sendable {
         }
     }
 
+    /// Sends what `effects` have written now instead of at the end of the loop's iteration.
+    package func flush(after effects: [LinkEffect]) {
+        for case .write(let link, _) in effects { connections[link]?.stream.flush() }
+    }
+
     /// Serves an accepted connection as `link`.
     package func serve(_ stream: any PeerStream, as link: LinkID) {
         serve(stream, as: link, at: stream.remoteAddress)

@@ -30,6 +30,8 @@ package protocol PeerStream: AnyObject {
 
     /// Sends bytes, in order, after all earlier ones.
     func write(_ bytes: [UInt8])
+    /// Sends what was written now instead of at the end of the loop's iteration, if the transport can.
+    func flush()
     /// Sends an unreliable datagram beside the stream; it may be dropped.
     func writeDatagram(_ bytes: [UInt8])
     /// Ends the connection at once; no callback follows.
@@ -40,6 +42,10 @@ package protocol PeerStream: AnyObject {
     ///
     /// - Throws: ``SocketError``, and the connection remains as it is.
     func handoff() throws(SocketError) -> any HandedOverStream
+}
+
+extension PeerStream {
+    package func flush() {}
 }
 
 /// A connection that belongs to no loop at the moment.

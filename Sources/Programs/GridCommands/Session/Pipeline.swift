@@ -256,6 +256,9 @@ struct Pipeline: Sendable {
         return steps[cursor].isUpdate || hasRoomForRead(at: cursor)
     }
 
+    /// Whether as many requests are blocked as a chain takes followers.
+    var fillsChain: Bool { blockedCount >= KeyRequest.maximumFollowerCount }
+
     /// What the session does when it can add no more commands for now.
     mutating func nextWait() -> SessionStep { findRequest() ? .dispatch : .needsInput }
 
