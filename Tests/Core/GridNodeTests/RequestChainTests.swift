@@ -139,6 +139,26 @@ struct RequestChainTests {
         #expect(byteCount < 40 * (["set", "scattered"].contains(kind) ? 250 : 1_100))
     }
 
+    @Test("An entry node gets patches, not the whole set, although a chain outgrows the set's journal")
+    func shortJournal() {
+        let adding = { (numbers: Range<Int>) -> CacheRequest in
+            let operation = numbers.reduce(CollectionOperation(.put, of: .set)) {
+                $0.appending(bytes("member \($1)"))
+            }
+            return .update(EntryUpdate(key: key, operation), concern: .one)
+        }
+        cluster.wait(for: adding(0..<1_500), at: 1)
+        cluster.wire.advance(by: .seconds(1))
+        cluster.wire.stations[0].onEffects = nil
+        var byteCount = 0
+        cluster.wire.onWritten = { byteCount += $1.count }
+
+        let client = Client((1_500..<1_628).map { adding($0..<$0 + 1) }, at: 1, of: cluster)
+
+        #expect(client.wait(milliseconds: 0) == Array(repeating: "updated", count: 128))
+        #expect(byteCount < 128 * 200)
+    }
+
     @Test("No follower overtakes a request that the primary declines", arguments: [1, 2])
     func declined(entry: Int) {
         cluster.plant("old", key, at: 1, age: .seconds(5))

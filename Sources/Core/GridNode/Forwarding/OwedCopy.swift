@@ -6,23 +6,32 @@ import GridWire
 
 /// The writes of a chain's followers that the entry node has yet to get; one copy then stands for all of them.
 struct OwedCopy {
-    /// A copy is due once the followers have brought so many bytes, before they outgrow the journal of a collection of moderate size.
-    private static var dueByteCount: Int { 8 << 10 }
+    /// About how many bytes a change takes in a journal beyond those of its request.
+    private static var changeOverhead: Int { 48 }
 
     private var writes: (version: Version, prior: PriorVersion?)?
     /// Whether the entry holds the operand of the current follower.
     private var isOperand = false
-    private var requestByteCount = 0
+    /// How many more bytes the journal of a collection takes before it loses the first of the writes.
+    private var journalRoom = Int.max
+    private var latestByteCount = 0
 
-    var isDue: Bool { requestByteCount >= Self.dueByteCount }
+    /// Whether the next write could make the patch a whole collection, which costs the entry node a merge of every element.
+    var isDue: Bool { journalRoom < 2 * latestByteCount }
 
     /// Begins the next follower, after one of `byteCount` bytes.
     mutating func advance(by byteCount: Int) {
-        isOperand = false
-        if writes != nil { requestByteCount += byteCount }
+        (isOperand, latestByteCount) = (false, byteCount + Self.changeOverhead)
+        journalRoom -= latestByteCount
     }
 
-    mutating func add(_ version: Version, since prior: PriorVersion?, isOperand: Bool) {
+    mutating func add(
+        _ version: Version, since prior: PriorVersion?, isOperand: Bool, ofKey key: Span<UInt8>,
+        in store: ShardedStore
+    ) {
+        if writes == nil, prior?.isOfCollection == true {
+            journalRoom = CollectionEntries(of: store).journalByteCount(ofKey: key) ?? .max
+        }
         writes = (version, writes.map { $0.prior.joined(with: prior) } ?? prior)
         self.isOperand = isOperand
     }

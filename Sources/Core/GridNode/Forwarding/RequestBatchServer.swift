@@ -419,7 +419,7 @@ struct RequestBatchServer: ~Copyable {
                 version, delta, ofKey: key, in: slot, isOperand: isOperand, from: replica.store
             ) { replies.write($0, $1, stored: $2) }
         }
-        owedCopy.add(version, since: delta, isOperand: isOperand)
+        owedCopy.add(version, since: delta, isOperand: isOperand, ofKey: key, in: replica.store)
         guard owedCopy.isDue else { return replies.write(RequestBatch.Copy.none.rawValue) }
         settleCopy(ofKey: key, in: slot)
     }

@@ -82,6 +82,15 @@ package struct CollectionEntries {
         }
     }
 
+    /// How many bytes of changes a patch of the collection under `key` can span; `nil` without a journal.
+    package func journalByteCount(ofKey key: Span<UInt8>) -> Int? {
+        let fingerprint = store.fingerprint(of: key)
+        let capacity = store.shard(of: fingerprint.slot).withLock { shard in
+            shard.location(of: key, fingerprint)?.entry.withCollection { $0.header.journal.capacity }
+        }
+        return capacity.flatMap { $0 > 0 ? $0 * 3 / 4 : nil }
+    }
+
     /// Merges a collection of another owner.
     func merge(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
