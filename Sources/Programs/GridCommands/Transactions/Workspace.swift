@@ -196,7 +196,7 @@ struct Workspace: Sendable {
         return .found(entry)
     }
 
-    /// Returns the search of a beginning of a long string if that finds the bit or has to be fetched, and otherwise `query`.
+    /// Narrows a search in a long string to the shortest prefix that holds the bit, or that has yet to be fetched.
     mutating func shortened(_ query: BitQuery, of key: [UInt8]) -> BitQuery {
         let index = index(of: key)
         guard let byteCount = copies[index].current?.wholeByteCount else { return query }
