@@ -161,8 +161,8 @@ struct RequestForwarder: ~Copyable {
                 answered: 0, required: 1, unreachable: ownership.nodes(route.candidates))
             return .answer(forwarded, .decided(.failed(failure)))
         }
-        if let primary = choice.skipped.first, primary == route.candidates.first,
-            !forwarded.isForUser || choice.node == ownership.localIndex,
+        if forwarded.options.passedOver.isEmpty, let primary = ownership.ordering.primary(of: forwarded.slot),
+            choice.skipped.contains(primary), !forwarded.isForUser || choice.node == ownership.localIndex,
             grace.holds(forwarded, for: ownership.addresses[Int(primary)], over: rpc, at: now)
         {
             probe(route, over: &rpc, at: now)
