@@ -157,8 +157,8 @@ package struct CommandSession: ~Copyable {
                 return .deliverOutput
             }
             if !pipeline.isEmpty, followUp == nil {
-                // Requests wait for the input, because it may contain their followers, unless enough of those are waiting.
-                if parser.isDrained || pipeline.fillsChain, pipeline.findRequest() { return .dispatch }
+                // Requests wait for the input, because it may contain their followers, unless their chain is full.
+                if parser.isDrained ? pipeline.findRequest() : pipeline.findFullChain() { return .dispatch }
                 if pipeline.hasReply {
                     // Close instead of replying: a client tries another node if disconnected, but may pass an error on to its user.
                     if replica?.acceptsRequests == false, pipeline.isRefused {

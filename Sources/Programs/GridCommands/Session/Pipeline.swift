@@ -256,8 +256,14 @@ struct Pipeline: Sendable {
         return steps[cursor].isUpdate || hasRoomForRead(at: cursor)
     }
 
-    /// Whether as many requests are blocked as a chain takes followers.
-    var fillsChain: Bool { blockedCount >= KeyRequest.maximumFollowerCount }
+    /// Like ``findRequest()``, but only for a request that has all the followers that a chain takes.
+    @inline(__always)
+    mutating func findFullChain() -> Bool {
+        let count = KeyRequest.maximumFollowerCount
+        // The followers are counted only if they are likely to be consecutive.
+        return blockedCount >= count && findRequest() && cursor + count < steps.count
+            && steps[cursor + count].hash == steps[cursor].hash && followerCount(of: cursor) == count
+    }
 
     /// What the session does when it can add no more commands for now.
     mutating func nextWait() -> SessionStep { findRequest() ? .dispatch : .needsInput }
