@@ -218,6 +218,7 @@ struct OptimisticTransaction: Sendable {
             workspace.events = EventJournal(names: client.eventNames)
         }
         if client.tracksReads { workspace.reads = ReadJournal() }
+        workspace.usesModels = guesses && plan.usesModels
         if let random { client.random = random }
         var (replies, failure) = (RESPWriter(version: client.reply.version), CommandError?.none)
         let time = microseconds ?? client.facilities.clock.next(since: client.now)

@@ -9,6 +9,8 @@ struct ReadPlan: Sendable {
     private var deferredKeys: [[UInt8]]?
     /// How many of the first keys are read whole; under the others, a long string is read as an outline at first.
     private var wholeKeyCount: Int
+    /// How many runs in a row have each found only a few keys.
+    private var slowRunCount = 0
 
     init(of keys: [[UInt8]], wholeKeyCount: Int) {
         var named = Set<[UInt8]>()
@@ -25,6 +27,11 @@ struct ReadPlan: Sendable {
     /// Whether a long string under some key is read as an outline.
     var readsOutlines: Bool { wholeKeyCount < keys.count }
 
+    /// Whether the next run guesses entries from models; see ``KeyGuesses``.
+    ///
+    /// A script that follows links from key to key finds one in each run, and a model only sends it in circles. So the attempts back off.
+    var usesModels: Bool { slowRunCount < 4 || slowRunCount.nonzeroBitCount == 1 }
+
     /// Reads nothing before the first run.
     mutating func deferKeys() { (deferredKeys, keys) = (keys, []) }
 
@@ -34,6 +41,7 @@ struct ReadPlan: Sendable {
     mutating func add(_ missingKeys: [[UInt8]]) {
         let isFirstRun = keys.isEmpty
         keys += missingKeys
+        slowRunCount = missingKeys.count <= 4 ? slowRunCount + 1 : 0
         // The first run has missed keys, so fetch all that the script may need.
         guard !isFirstRun, let deferred = deferredKeys, !deferred.isEmpty else { return }
         let known = Set(keys)

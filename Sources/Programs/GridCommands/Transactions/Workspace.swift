@@ -31,6 +31,8 @@ struct Workspace: Sendable {
     /// Keys that commands asked for without a copy being there; their entries are guessed, so that one run finds many.
     private(set) var missingKeys: [[UInt8]] = []
     private var guesses: KeyGuesses
+    /// If not, a missing key is taken to be absent.
+    var usesModels = false
     /// How many more commands may run on guesses; the budget grows with the arguments, keys and elements that the run has seen.
     private var guessCount: Int
     private var usedKeyCount = 0
@@ -150,7 +152,7 @@ struct Workspace: Sendable {
 
     /// Counts a command of a script; returns `false` if the run must stop to fetch what is missing.
     mutating func admitsCommand(_ request: borrowing RESPRequest) -> Bool {
-        if !findings.answersAtOnce, findings.guesses, request.count > 0 {
+        if usesModels, request.count > 0 {
             guesses.beginCommand(named: request.span(at: 0))
         }
         guard isInterrupted else { return true }
