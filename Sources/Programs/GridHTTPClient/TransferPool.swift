@@ -81,9 +81,11 @@ final class TransferPool: Sendable {
         var status = stat()
         // Safe because `stat` does not keep the pointers.
         guard unsafe stat(file, &status) == 0 else { return [] }
-        return [
-            Int(truncatingIfNeeded: status.st_ino), Int(status.st_size), status.st_ctim.tv_sec,
-            status.st_ctim.tv_nsec,
-        ]
+        #if canImport(Glibc)
+            let change = status.st_ctim
+        #else
+            let change = status.st_ctimespec
+        #endif
+        return [Int(truncatingIfNeeded: status.st_ino), Int(status.st_size), change.tv_sec, change.tv_nsec]
     }
 }

@@ -1,7 +1,12 @@
-// Memory safety: every pointer is used only during the call that hands it out, and every buffer is passed with its length. The
-// import is `@preconcurrency` because of `environ`, which this process never changes.
-@unsafe @preconcurrency private import Glibc
 private import GridDocument
+
+// Memory safety: every pointer is used only during the call that hands it out, and every buffer is passed with its length. The
+// import of Glibc is `@preconcurrency` because of `environ`, which this process never changes.
+#if canImport(Glibc)
+    @unsafe @preconcurrency private import Glibc
+#else
+    private import Darwin
+#endif
 
 // The operating system calls that supply the inputs of `ConfigurationLoader`.
 

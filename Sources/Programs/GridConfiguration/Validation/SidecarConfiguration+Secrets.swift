@@ -1,6 +1,11 @@
-private import Glibc
 private import GridDocument
 private import GridFolder
+
+#if canImport(Glibc)
+    private import Glibc
+#else
+    private import Darwin
+#endif
 
 extension SidecarConfiguration {
     /// The settings that name a file with secrets, which must not be world-readable.

@@ -40,10 +40,11 @@ extension EventLoop {
         }
     }
 
-    func makeThread() throws(SocketError) -> uv_thread_t {
-        var thread = uv_thread_t()
+    /// Starts the thread, and returns the number by which it is joined.
+    func makeThread() throws(SocketError) -> UInt {
+        var thread: UInt = 0
         let context = unsafe Unmanaged.passRetained(self)
-        let status = unsafe uv_thread_create(
+        let status = unsafe cgrid_uv_thread_create(
             &thread,
             { context in
                 guard let context = unsafe context else { return }

@@ -31,7 +31,7 @@ internal import Synchronization
 
     private enum Lifecycle {
         case idle
-        case running(uv_thread_t)
+        case running(thread: UInt)
         case stopped
     }
 
@@ -152,7 +152,7 @@ internal import Synchronization
             guard case .idle = phase else { preconditionFailure("loop \(name) starts only once") }
             do throws(SocketError) {
                 try open()
-                phase = .running(try makeThread())
+                phase = .running(thread: try makeThread())
                 return nil
             } catch {
                 phase = .stopped
@@ -177,7 +177,7 @@ internal import Synchronization
         }
         _ = consume unrun
         lifecycle.withLock { phase in
-            if case .running(var thread) = phase { unsafe uv_thread_join(&thread) }
+            if case .running(let thread) = phase { cgrid_uv_thread_join(thread) }
             phase = .stopped
         }
     }

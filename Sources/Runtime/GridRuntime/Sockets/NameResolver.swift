@@ -62,10 +62,10 @@ final class NameResolver: Sendable {
     }
 
     private func startThread() -> Bool {
-        var thread = uv_thread_t()
+        var thread: UInt = 0
         // The new thread takes over this reference.
         let context = unsafe Unmanaged.passRetained(self)
-        let status = unsafe uv_thread_create(
+        let status = unsafe cgrid_uv_thread_create(
             &thread,
             { context in
                 guard let context = unsafe context else { return }
@@ -73,7 +73,7 @@ final class NameResolver: Sendable {
                 resolver.work(resolver.resolve)
             }, context.toOpaque())
         // If no thread was created, the reference has to be released here.
-        if status == 0 { pthread_detach(thread) } else { unsafe context.release() }
+        if status == 0 { cgrid_uv_thread_detach(thread) } else { unsafe context.release() }
         return status == 0
     }
 
