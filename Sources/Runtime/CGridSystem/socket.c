@@ -38,7 +38,9 @@ static inline long transfer(long call, long descriptor, const void *bytes, size_
 }
 #else
 #define RECEIVE(descriptor, bytes, count) count_or_error(recv(descriptor, bytes, count, 0))
-#define SEND(descriptor, bytes, count) count_or_error(send(descriptor, bytes, count, 0))
+// macOS sends SIGPIPE to the process, so blocking it in the sending thread does not help, and a socket that has been reset
+// already refuses SO_NOSIGPIPE.
+#define SEND(descriptor, bytes, count) count_or_error(send(descriptor, bytes, count, MSG_NOSIGNAL))
 
 static inline long count_or_error(ssize_t result) { return result < 0 ? -errno : result; }
 #endif
@@ -146,9 +148,6 @@ void cgrid_socket_prepare(int descriptor) {
 #endif
     set_option(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, 1);
     set_option(descriptor, IPPROTO_TCP, TCP_KEEPCNT, 10);
-#ifdef SO_NOSIGPIPE
-    set_option(descriptor, SOL_SOCKET, SO_NOSIGPIPE, 1);
-#endif
 }
 
 int cgrid_socket_shut_down_sending(int descriptor) { return shutdown(descriptor, SHUT_WR) ? -errno : 0; }
@@ -157,6 +156,9 @@ int cgrid_socket_has_peer_closed(int descriptor) {
     struct pollfd watched = {.fd = descriptor};
 #ifdef POLLRDHUP
     watched.events = POLLRDHUP;
+#else
+    // macOS watches nothing unless it is asked to, and reports the end of the peer's sending as a hangup.
+    watched.events = POLLHUP;
 #endif
     return poll(&watched, 1, 0) > 0;
 }

@@ -117,7 +117,7 @@ void cgrid_socket_prepare(int descriptor);
 // A shim because SHUT_WR is an enumeration on Linux and an integer macro on macOS.
 int cgrid_socket_shut_down_sending(int descriptor);
 
-// Whether the peer has closed or reset the connection, even if input before that is unread; macOS reports only a reset.
+// Whether the peer has closed or reset the connection, even if input before that is unread.
 //
 // A shim because POLLRDHUP exists on Linux only.
 int cgrid_socket_has_peer_closed(int descriptor);
