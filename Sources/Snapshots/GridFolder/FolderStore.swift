@@ -51,7 +51,7 @@ package final class FolderStore: ObjectStore {
                         off_t(offset))
                 }
             }
-            guard count == bytes.count, fsync(descriptor) == 0, unsafe rename(draft, path) == 0 else {
+            guard count == bytes.count, persist(descriptor), unsafe rename(draft, path) == 0 else {
                 throw failure("write", path)
             }
         } catch {
@@ -197,7 +197,17 @@ package final class FolderStore: ObjectStore {
         guard descriptor >= 0 else { throw failure("open", folder) }
         defer { close(descriptor) }
         // `EINVAL` means that the file system cannot synchronize a folder.
-        guard fsync(descriptor) == 0 || errno == EINVAL else { throw failure("synchronize", folder) }
+        guard persist(descriptor) || errno == EINVAL else { throw failure("synchronize", folder) }
+    }
+
+    /// Waits until a file or folder would survive a power failure; returns `false` after an error, which is in `errno`.
+    private func persist(_ descriptor: Int32) -> Bool {
+        #if canImport(Darwin)
+            // On macOS `fsync` leaves the data in the drive's cache; it is all that some file systems offer.
+            if fcntl(descriptor, F_FULLFSYNC) == 0 { return true }
+            guard [ENOTSUP, ENOTTY, EINVAL].contains(errno) else { return false }
+        #endif
+        return fsync(descriptor) == 0
     }
 
     /// Repeats a partial read or write until `byteCount` or the end of the file; returns the bytes transferred, or `nil` after an error.
