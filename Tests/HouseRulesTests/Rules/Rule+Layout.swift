@@ -9,8 +9,7 @@ extension Rule {
         let name = file.path.split(separator: "/")[0]
         let allowed: Set<Substring> = [
             "Package.swift", "Sources", "Tests", "Simulator", "Benchmarks", "configs", "README.md", "LICENSE",
-            ".ci",
-            ".github", ".swift-format", ".gitignore", ".dockerignore",
+            ".ci", ".github", ".swift-format", ".gitignore", ".dockerignore", ".spi.yml",
         ]
         return allowed.contains(name) ? [] : [Finding(line: 1, found: "`\(name)` at the top level")]
     }
