@@ -38,8 +38,8 @@ static inline long transfer(long call, long descriptor, const void *bytes, size_
 }
 #else
 #define RECEIVE(descriptor, bytes, count) count_or_error(recv(descriptor, bytes, count, 0))
-// macOS sends SIGPIPE to the process, so blocking it in the sending thread does not help, and a socket that has been reset
-// already refuses SO_NOSIGPIPE.
+// macOS sends SIGPIPE to the process, so blocking it in the sending thread does not help, and a socket that has
+// already been reset refuses SO_NOSIGPIPE.
 #define SEND(descriptor, bytes, count) count_or_error(send(descriptor, bytes, count, MSG_NOSIGNAL))
 
 static inline long count_or_error(ssize_t result) { return result < 0 ? -errno : result; }
