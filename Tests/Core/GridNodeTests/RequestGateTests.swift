@@ -46,6 +46,71 @@ struct RequestGateTests {
         #expect(gate.isOpen(lane(to: 2, byteCount: byteCount), at: now))
     }
 
+    /// Calls of the library that wait in a full lane, and how they were resumed.
+    private final class Calls {
+        var outcomes: [Int: OperationFailure?] = [:]
+        var tickets: [RequestTicket] = []
+        var refusedCount: Int { outcomes.values.count { $0 != nil } }
+    }
+
+    private func queue(_ count: Int, byteCount: Int = 1, in lane: RequestLane) -> Calls {
+        let calls = Calls()
+        for number in 0..<count {
+            calls.tickets.append(RequestTicket())
+            gate.wait(in: lane, holding: calls.tickets[number], byteCount: byteCount, at: now) {
+                #expect(calls.outcomes.updateValue($0, forKey: number) == nil)
+            }
+        }
+        return calls
+    }
+
+    private func serve(after time: Duration) { _ = gate.serve(at: now + time) { now + time } }
+
+    @Test(
+        "Calls of the library beyond 128 MiB for one member are refused at once, and those for another are not"
+    )
+    func backlogBytes() {
+        let lanes = [1, 2].map { lane(to: $0, byteCount: 1 << 20) }
+
+        #expect(queue(200, byteCount: 1 << 20, in: lanes[0]).refusedCount == 73)
+        #expect(queue(64, byteCount: 15 << 20, in: lanes[1]).refusedCount == 0)
+    }
+
+    @Test(
+        "A call waits for a silent member for one write timeout, and five while it answers",
+        arguments: [false, true])
+    func backlogAge(isAnswering: Bool) {
+        let lane = lane(to: 1)
+        fill(lane)
+        let calls = queue(3, in: lane)
+        func sweep(after milliseconds: Int) {
+            let time = now + .milliseconds(milliseconds)
+            lane.backlog?.sweep(answeredAt: isAnswering ? time : now, at: time)
+        }
+
+        sweep(after: isAnswering ? 4_900 : 900)
+        #expect(calls.outcomes.isEmpty)
+        sweep(after: isAnswering ? 5_000 : 1_000)
+        #expect(calls.refusedCount == 3)
+    }
+
+    @Test("A withdrawn call leaves the queue, and never gets its turn")
+    func withdrawal() {
+        let lane = lane(to: 1)
+        let charges = fill(lane)
+        let calls = queue(2, in: lane)
+
+        #expect(!calls.tickets[0].abandon())
+        serve(after: .milliseconds(100))
+        #expect(calls.outcomes.count == 1 && calls.refusedCount == 1)
+        for charge in charges { gate.release(charge, with: .missing, at: now + .milliseconds(100)) }
+        serve(after: .milliseconds(100))
+
+        #expect(calls.outcomes[1] == .some(nil))
+        #expect(calls.tickets.map { $0.send() } == [false, true])
+        #expect(calls.tickets[1].abandon())
+    }
+
     @Test("What this node's own copy answers does not wait for the primary")
     func ownCopy() {
         fill(lane(to: 1))

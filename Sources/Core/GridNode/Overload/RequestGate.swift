@@ -46,19 +46,29 @@ package final class RequestGate {
     /// Small and large requests, each with and without further owners.
     private static let lanesPerMember = 4
 
+    /// How many bytes the library's calls that wait in one lane may have, in all planes together.
+    private static let backlogByteLimit = 128 << 20
+
     /// Asks the driver to call ``serve(at:clock:)`` soon, but not from within this closure.
     package var onDue: (() -> Void)?
 
     private let small: Pool
     private let large: Pool
     private let readsFromPrimary: Bool
+    private let makeBacklog: () -> CallBacklog
     @safe @exclusivity(unchecked) private var ownership = Ownership.none
     /// The lanes without a member, and then those of each member of ``ownership``; each is made on first use.
     @safe @exclusivity(unchecked) private var lanes = [RequestLane?](repeating: nil, count: lanesPerMember)
     private var isServingDue = false
 
     /// Makes a gate that allows large requests up to `byteLimit` bytes in flight to one member, and twice that in all.
-    package init(for configuration: DataPlaneConfiguration, byteLimit: Int, readsFromPrimary: Bool = false) {
+    package init(
+        for configuration: DataPlaneConfiguration, byteLimit: Int, readsFromPrimary: Bool = false,
+        planeCount: Int = 1
+    ) {
+        makeBacklog = { [timeout = configuration.writeTimeout] in
+            CallBacklog(byteLimit: Self.backlogByteLimit / planeCount, writeTimeout: timeout)
+        }
         let timeout = min(configuration.readTimeout, configuration.writeTimeout)
         small = Pool(startingAt: 32, within: 4...4_096, timeout: timeout)
         large = Pool(startingAt: 64 << 10, within: (8 << 10)...byteLimit, timeout: timeout)
@@ -127,6 +137,7 @@ package final class RequestGate {
             if pool.limit.isExhausted { pool.isReserved = true }
             serveSoon()
         }
+        if outcome == .answered { lane.answeredAt = now }
         lane.window.end(cost: charge.cost, beganAt: charge.beganAt, outcome, at: now)
         pool.limit.add(-charge.cost, to: &lane.heldCost)
     }
@@ -139,6 +150,17 @@ package final class RequestGate {
         guard lane.waitingCount == 1 else { return }
         pool(of: lane).waiting.append(lane)
         serveSoon()
+    }
+
+    /// Queues a call of the library: `resume` gets `nil` on its turn, or a failure when the ``CallBacklog`` has no place for it.
+    package func wait(
+        in lane: RequestLane, isUrgent: Bool = false, holding ticket: RequestTicket, byteCount: Int,
+        at now: Instant, _ resume: @escaping (OperationFailure?) -> Void
+    ) {
+        let backlog = lane.backlog ?? makeBacklog()
+        lane.backlog = backlog
+        guard let take = backlog.add(ticket, byteCount: byteCount, at: now, resume) else { return }
+        wait(in: lane, isUrgent: isUrgent, take)
     }
 
     /// Gives turns while there is room and time; returns when it has to be called again if nothing is released before.
@@ -164,6 +186,7 @@ package final class RequestGate {
     /// Serves the lanes that have room in rotation; a lane goes to the end after each ordinary turn.
     private func serve(_ pool: Pool, at now: Instant, clock: () -> Instant) {
         guard !pool.waiting.isEmpty else { return }
+        for lane in pool.waiting { lane.backlog?.sweep(answeredAt: lane.answeredAt, at: now) }
         let end = clock() + Self.servingTime
         pool.isInTurn = true
         while let index = pool.waiting.firstIndex(where: { pool.hasRoom(in: $0, at: now) }) {

@@ -18,6 +18,11 @@ package final class RequestLane {
     @safe @exclusivity(unchecked) var heldCost = 0
     @safe @exclusivity(unchecked) private(set) var waitingCount = 0
 
+    /// When a request was last answered.
+    @safe @exclusivity(unchecked) var answeredAt = Instant.zero
+    /// Made when the first call of the library has to wait.
+    var backlog: CallBacklog?
+
     private var ordinary = Queue<Turn>()
     private var urgent = Queue<Turn>()
     /// How many urgent turns have come in a row.
