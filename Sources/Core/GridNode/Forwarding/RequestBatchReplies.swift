@@ -89,7 +89,7 @@ struct RequestBatchReplies {
             }
             let answer = adoption.replica.answer(from: form, ofKey: key, at: wall)
             if item.ticket != 0, byteCount == nil {
-                adoption.replica.nearCache.keep(answer, forKey: key, item.ticket)
+                adoption.replica.keepNearCopy(of: form, answering: answer, forKey: key, item.ticket, at: wall)
             }
             return .told(byteCount == nil ? answer : answer.asPart(ofByteCount: byteCount))
         case (.decided, .update), (.decided, .script):

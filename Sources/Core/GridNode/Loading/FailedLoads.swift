@@ -1,6 +1,6 @@
 package import GridDeterminism
 package import GridReplication
-import GridStore
+package import GridStore
 import GridVersioning
 
 /// The record that the latest loads of a key have failed.
@@ -15,7 +15,7 @@ package struct FailedLoads: Hashable, Sendable {
     /// When the backoff ends.
     package let retryAt: WallTime
 
-    init(count: Int, retryAt: WallTime) {
+    package init(count: Int, retryAt: WallTime) {
         precondition(count > 0, "a record of \(count) failures")
         (self.count, self.retryAt) = (min(count, Self.maximumCount), retryAt)
     }
@@ -25,12 +25,14 @@ package struct FailedLoads: Hashable, Sendable {
         self.init(count: Int(lease.holder.rawValue), retryAt: lease.end)
     }
 
-    var lease: ItemMark.Lease { ItemMark.Lease(holder: OriginTag(rawValue: UInt32(count)), end: retryAt) }
+    package var lease: ItemMark.Lease {
+        ItemMark.Lease(holder: OriginTag(rawValue: UInt32(count)), end: retryAt)
+    }
 }
 
 extension FoundEntry {
     /// The lease in its label, which may have ended, or be a record of ``FailedLoads``.
-    var heldLease: ItemMark.Lease? { parsedLabel?.mark?.heldLease }
+    package var heldLease: ItemMark.Lease? { parsedLabel?.mark?.heldLease }
 
     /// The record of failed loads; `nil` if there is none, or a new load has replaced it with its lease.
     package var failedLoads: FailedLoads? { heldLease.flatMap { FailedLoads($0) } }

@@ -50,7 +50,7 @@ package final class KeyWaits: Sendable {
     func isAwaited(_ key: Span<UInt8>) -> Bool { waits.count > 0 && waits[NearCache.hash(of: key)] != nil }
 
     @inline(__always)
-    func noteChange(ofKey key: Span<UInt8>) {
+    package func noteChange(ofKey key: Span<UInt8>) {
         if _slowPath(waits.count > 0) { noteChange(of: NearCache.hash(of: key)) }
     }
 
@@ -59,7 +59,7 @@ package final class KeyWaits: Sendable {
         for wait in waits[hash] ?? [] { wait.wake(.change) }
     }
 
-    func noteInvalidation(of tags: [TagID]) {
+    package func noteInvalidation(of tags: [TagID]) {
         guard waits.count > 0 else { return }
         for wait in waits.values.joined() where wait.tags.contains(where: tags.contains) {
             wait.wake(.change)

@@ -14,9 +14,9 @@ package struct Lease: Sendable {
     /// The label to store the result with.
     package var label: EntryLabel
     /// The value that is kept under the lease.
-    package private(set) var replaced: FoundEntry?
+    package var replaced: FoundEntry?
     /// How many loads of the key have failed in a row before this one.
-    package let failureCount: Int
+    package var failureCount: Int
     /// Whether the entry has been seen to name another holder.
     package private(set) var isTakenOver = false
 

@@ -3,7 +3,7 @@ import GridIdentity
 import GridPlacement
 package import GridReplication
 package import GridStore
-import GridVersioning
+package import GridVersioning
 
 /// The state machine that gets either the value of a key or the lease to load it.
 ///
@@ -42,6 +42,8 @@ package struct LeaseClaim: Sendable {
     package var marksItem = false
     /// Whether a takeover keeps the ``Lease/token``, so that the load which is taken over may still be stored.
     package var keepsToken = false
+    /// A value whose ``FoundEntry/basis`` is older is known to be outdated; the lease drops it instead of giving it a new version.
+    package var floor = HybridTimestamp.zero
 
     private let replica: Replica
     private let key: [UInt8]
@@ -76,22 +78,23 @@ package struct LeaseClaim: Sendable {
 
     /// Takes the answer to what was sent; `isAcceptable` says whether an entry makes a load needless.
     ///
-    /// An update that `isRepeated` after a timeout may find the lease that it has taken itself.
+    /// An update that `isRepeated` after a timeout may find the lease that it has taken itself. A lease that `isAbandoned` is
+    /// taken over at once.
     package mutating func receive(
         _ answer: CacheAnswer, isRepeated: Bool = false, at wall: WallTime,
-        accepting isAcceptable: (FoundEntry) -> Bool
+        isAbandoned: (FoundEntry) -> Bool = { _ in false }, accepting isAcceptable: (FoundEntry) -> Bool
     ) -> Step {
         guard case .updated(let result) = answer else {
             if case .failed(let failure) = answer { return .failed(failure) }
             preconditionFailure("a claim was answered with \(answer)")
         }
         guard result.collection == nil else { return .failed(.notAString) }
-        if let version = result.version { return grant(as: version) }
+        if let version = result.version { return .granted(lease(as: version)) }
         if let entry = result.previous {
-            if isRepeated, let sent, entry.label == sent.bytes { return grant(as: entry.version) }
+            if isRepeated, let lease = lease(shownBy: entry) { return .granted(lease) }
             if isAcceptable(entry) { return .found(entry) }
             if let rest = Self.remainingLease(of: entry, at: wall, among: replica.ownership),
-                !PlantedDefect.sharedLease.isPlanted
+                !isAbandoned(entry), !PlantedDefect.sharedLease.isPlanted
             {
                 return .busy(for: min(rest, Self.longestWait))
             }
@@ -100,19 +103,23 @@ package struct LeaseClaim: Sendable {
         return claim(over: result.previous, at: wall)
     }
 
-    private func grant(as version: Version) -> Step {
+    /// The lease of the latest attempt, if `entry` shows that it was granted.
+    package func lease(shownBy entry: FoundEntry) -> Lease? {
+        sent != nil && entry.label == sent?.bytes ? lease(as: entry.version) : nil
+    }
+
+    private func lease(as version: Version) -> Lease {
         let stored = FoundEntry(value: [], version: version, expiry: nil, label: sent?.bytes)
-        return .granted(
-            Lease(
-                of: key, storedAs: stored, label: label, replaced: replaced, failureCount: failureCount,
-                at: replica))
+        return Lease(
+            of: key, storedAs: stored, label: label, replaced: replaced, failureCount: failureCount,
+            at: replica)
     }
 
     private mutating func claim(over entry: FoundEntry?, at wall: WallTime) -> Step {
         let ownership = replica.ownership
         guard let index = ownership.localIndex else { return .failed(.notReady) }
         attemptCount += 1
-        replaced = entry.flatMap { $0.standing(at: wall).hasValue ? $0 : nil }
+        replaced = entry.flatMap { $0.standing(at: wall).hasValue && $0.basis >= floor ? $0 : nil }
         // A value that stays keeps its basis, or an invalidation that is under way would miss it.
         var leased = replaced?.parsedLabel ?? label
         let (holder, end) = (OriginTag(of: ownership.table.members[Int(index)].id), wall + duration)
@@ -165,6 +172,9 @@ extension FoundEntry {
             }
         }
     }
+
+    /// When the value was current; unlike the version, a lease does not change it.
+    package var basis: HybridTimestamp { parsedLabel?.basis ?? version.timestamp }
 
     package func standing(at wall: WallTime) -> Standing {
         guard let expiry, expiry <= wall else { return .fresh }

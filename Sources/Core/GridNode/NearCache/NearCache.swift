@@ -76,9 +76,11 @@ package final class NearCache: Sendable {
 
     // MARK: Reading
 
-    /// The copy of `key`, if there is one that may serve.
+    /// The copy of `key`, if there is one that may serve; only loaders have use for one that `mayBeExpired`.
     @inline(__always)
-    func copy(ofKey key: Span<UInt8>, at now: Instant, hasPassed: (WallTime) -> Bool) -> Copy? {
+    func copy(
+        ofKey key: Span<UInt8>, mayBeExpired: Bool = false, at now: Instant, hasPassed: (WallTime) -> Bool
+    ) -> Copy? {
         guard isEnabled else { return nil }
         let (hash, fences) = (Self.hash(of: key), LabelledEntries(of: store).fences)
         let revision = fences.revision &+ store.flushRevision
@@ -86,7 +88,7 @@ package final class NearCache: Sendable {
             let leaseEnd = min(place.source.wallEnd, place.primary?.wallEnd ?? .maximum)
             guard let copy = place.copy, place.source.generation(at: now) == place.generation,
                 place.primary.map({ $0.generation(at: now) != nil }) ?? true, copy.hasKey(key),
-                !hasPassed(min(leaseEnd, copy.entry.expiry ?? leaseEnd))
+                !hasPassed(mayBeExpired ? leaseEnd : min(leaseEnd, copy.entry.expiry ?? leaseEnd))
             else { return nil }
             guard place.revision != revision else { return copy }
             guard copy.entry.parsedLabel.map(fences.covers) != true,

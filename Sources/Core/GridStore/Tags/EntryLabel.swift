@@ -29,6 +29,10 @@ package struct EntryLabel: Hashable, Sendable {
 
     /// How many tags an entry may have beside that of its namespace.
     package static let maximumTagCount = 32
+    /// The length of the longest label.
+    package static var maximumByteCount: Int {
+        tagOffset + 8 * (maximumTagCount + 1) + byteCount(ofMark: itemMark)
+    }
     /// The expiry of an entry that has a label and no value.
     package static var voidExpiry: WallTime { WallTime(milliseconds: 1) }
 
