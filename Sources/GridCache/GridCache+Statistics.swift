@@ -99,6 +99,8 @@ extension GridCache {
         public var watcherCount = 0
         /// Memory for the change log and the buffers of watchers, in bytes.
         public var changeByteCount = 0
+        /// Whether loaders work without the cluster for some keys, because it does not answer.
+        public var isDegraded = false
         /// What each namespace has done on this member, sorted by name.
         public var namespaces: [NamespaceStatistics] = []
         /// The replication statistics for each peer, sorted by name.
@@ -164,6 +166,7 @@ extension GridCache {
         statistics.tagByteCount = self.replica.tags.fences.byteCount
         statistics.watcherCount = changeFeed.usage.watcherCount
         statistics.changeByteCount = changeFeed.usage.byteCount + self.replica.changeLog.byteCount
+        statistics.isDegraded = outages.silentMembers != nil
         statistics.namespaces = namespaceStates.statistics
         statistics.describePeers(in: self.replica.ownership)
         return statistics

@@ -8,6 +8,7 @@ internal import GridReplication
 internal import GridRuntime
 internal import GridStore
 internal import GridVersioning
+internal import Synchronization
 
 /// A member of a cache cluster, inside your own process.
 ///
@@ -23,7 +24,8 @@ internal import GridVersioning
 /// While members reach each other, the changes of a key take effect in the order in which they were acknowledged, and a member
 /// reads its own writes. Under faults the write with the latest stamp wins. See <doc:ConsistencyModel>.
 ///
-/// All operations may be called from any task or thread.
+/// All operations may be called from any task or thread. In a cancelled task they return at once; see
+/// ``GridCacheError/cancelled(mayBeApplied:)``.
 public final class GridCache: Sendable {
     /// What runs the node.
     package let host: any NodeHost
@@ -34,6 +36,11 @@ public final class GridCache: Sendable {
     let changeFeed: ChangeFeed
     let subscriptions = ChannelSubscriptions()
     let lockQueues = LockQueues()
+    let leftovers = Leftovers()
+    let outages: Outages
+    let loadEvents: LoadEvents
+    let isShuttingDown = Atomic(false)
+    private let hook = Locked<(any LoadHook)?>(nil)
     package let options: Options
     let naming: KeyNaming
     let clock: MemberClock
@@ -50,13 +57,15 @@ public final class GridCache: Sendable {
 
     /// Starts a member that passes its events to `observer`, on one of the member's threads.
     package convenience init(
-        options: Options, observer: @escaping @Sendable (NodeEvent) -> Void
+        options: Options, log: NodeEventLog? = nil, observer: @escaping @Sendable (NodeEvent) -> Void
     ) throws(GridCacheError) {
-        self.init(host: try NodeDriver.running(options, observer: observer), options: options)
+        self.init(host: try NodeDriver.running(options, observer: observer), options: options, log: log)
     }
 
     /// Wraps a node that is running already.
-    package init(host: any NodeHost, options: Options) {
+    package init(host: any NodeHost, options: Options, log: NodeEventLog? = nil) {
+        loadEvents = LoadEvents(log: log)
+        outages = Outages(of: host.replica, events: loadEvents)
         self.host = host
         self.options = options
         naming = KeyNaming(isVerbatim: options.keysSpanDatabases)
@@ -81,65 +90,10 @@ public final class GridCache: Sendable {
     /// Where peers reach the member, as `host:port`, with the port that the system picked if it was asked to.
     public var address: String { host.identity.address.description }
 
-    // MARK: Lifecycle
-
-    /// Waits until the member has found its cluster, or is the first of it, and serves requests.
-    ///
-    /// If none of its ``Options/seeds`` answers within three seconds, a member bootstraps its own
-    /// cluster and keeps retrying them; the two clusters merge when they meet. To wait for others even
-    /// then, set ``Options/minimumInitialMemberCount``.
-    ///
-    /// - Throws: ``GridCacheError/notReady`` when `timeout` is over or the task is cancelled,
-    ///   ``GridCacheError/shutDown`` when the member was shut down, ``GridCacheError/cannotListen(_:)`` when its port
-    ///   was claimed but the system does not let it listen.
-    public func waitUntilReady(timeout: Duration = .seconds(30)) async throws(GridCacheError) {
-        guard await !host.waitUntilReady(within: timeout) else { return }
-        if let problem = host.listeningProblem { throw .cannotListen(problem) }
-        throw host.isStopped ? .shutDown : .notReady
-    }
-
-    /// Serves until the task is cancelled, then leaves the cluster and shuts down.
-    ///
-    /// This suits service lifecycle libraries, which have to cancel it; with swift-service-lifecycle, use
-    /// `cancelWhenGracefulShutdown`.
-    public func run() async throws {
-        while !Task.isCancelled {
-            do { try await Task.sleep(for: .seconds(86_400)) } catch { break }
-        }
-        await shutdown()
-    }
-
-    /// Tells the others that this member leaves, then ends its threads and closes its port.
-    ///
-    /// Its slots are handed off to their next owners within `timeout`. Requests are served
-    /// meanwhile; afterwards they fail with ``GridCacheError/shutDown``. Repeated calls do nothing. Snapshots can
-    /// add up to ``SnapshotOptions/shutdownTimeout``: members that shut down together save one instead of handing off.
-    ///
-    /// - Parameter timeout: the time allowed for the handoff and for notifying the others (default:
-    ///   ``Options/leaveTimeout``).
-    public func shutdown(timeout: Duration? = nil) async {
-        let isFixed = timeout != nil || options.hasFixedLeaveTimeout
-        let limit = isFixed ? .zero : min(max(options.maximumLeaveTime, .zero), .seconds(86_400))
-        let timeout = min(
-            max(timeout ?? (isFixed ? options.leaveTimeout : min(options.leaveTimeout, limit)), .zero),
-            .seconds(86_400))
-        await lockQueues.held.shutDown(on: host, within: min(timeout, options.writeTimeout))
-        await host.leave(timeout: timeout, limit: limit)
-        namespaceStates.waits.shutDown()
-        host.stop()
-        eventFeed.finish()
-        subscriptions.finish()
-    }
-
-    /// Checks that the member serves requests.
-    ///
-    /// It does not depend on other members: a member that is cut off is healthy.
-    ///
-    /// - Throws: ``GridCacheError/notReady``, or ``GridCacheError/shutDown`` when the member was shut down or another
-    ///   process took its name.
-    public func healthCheck() throws(GridCacheError) {
-        guard !host.isStopped, replica.acceptsRequests else { throw .shutDown }
-        guard host.overview.isReady else { throw .notReady }
+    /// Wraps the calls of loaders in all namespaces from now on.
+    public var loadHook: (any LoadHook)? {
+        get { hook.withLock { $0 } }
+        set { hook.withLock { $0 = newValue } }
     }
 
     // MARK: Reading
@@ -313,8 +267,10 @@ public final class GridCache: Sendable {
             .value
     }
 
-    func fetch(_ request: CacheRequest) async throws(GridCacheError) -> FoundEntry? {
-        switch await perform(request) {
+    func fetch(_ request: CacheRequest, within limit: CallLimit = CallLimit()) async throws(GridCacheError)
+        -> FoundEntry?
+    {
+        switch try await perform(request, within: limit) {
         case .found(let entry) where entry.kind != nil: throw .notAString
         case .found(let entry): return entry
         case .missing: return nil
@@ -330,7 +286,7 @@ public final class GridCache: Sendable {
     private func storeLocally<Key: CacheBytes, Value: CacheBytes>(
         _ value: Value, forKey key: Key, _ expiry: EntryUpdate.ExpiryChange, _ concern: WriteConcern
     ) throws(GridCacheError) -> EntryVersion? {
-        guard !concern.core.demandsOwners else { return nil }
+        guard !concern.core.demandsOwners, !Task.isCancelled else { return nil }
         let time: WallTime? = if case .at(let time) = expiry { time } else { nil }
         do throws(OperationFailure) {
             let version = try naming.withName(of: key) { (key) throws(OperationFailure) in
@@ -346,18 +302,11 @@ public final class GridCache: Sendable {
 
     /// Makes a change that has no condition.
     func write(
-        _ update: EntryUpdate, _ concern: WriteConcern?
+        _ update: EntryUpdate, _ concern: WriteConcern?, within limit: CallLimit = CallLimit()
     ) async throws(GridCacheError) -> EntryVersion {
-        guard let version = try await decide(update, concern).version else {
+        guard let version = try await decide(update, concern, within: limit).version else {
             preconditionFailure("a blind write was not made")
         }
         return EntryVersion(version)
-    }
-
-    func perform(_ request: CacheRequest) async -> CacheAnswer {
-        unsafe await withUnsafeContinuation { continuation in
-            // The host answers every request exactly once, when it is shut down too.
-            host.perform(request) { unsafe continuation.resume(returning: $0) }
-        }
     }
 }

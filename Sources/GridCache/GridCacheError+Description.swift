@@ -50,6 +50,11 @@ extension GridCacheError: CustomStringConvertible {
             "the latest loads of \(key.debugDescription) have failed; check the origin, and try again in \(time)"
         case .recursiveLoad(let key):
             "a loader that asks for \(key.debugDescription) waits for itself; read that value from its origin instead"
+        case .cancelled(let mayBeApplied):
+            "the task was cancelled; " + (mayBeApplied ? "the write may still be applied" : "nothing changed")
+        case .degraded(let silent):
+            "the cluster does not answer, so loaders cache their results in this process"
+                + Self.list(silent, as: "no reply from")
         case .contended(let attemptCount):
             "other writers changed the key during each of \(attemptCount) attempts; nothing changed, try again"
         case .tooManyWatchers(let maximum):

@@ -68,6 +68,12 @@ public enum GridCacheError: Error, Hashable, Sendable {
     /// A task that a loader starts counts as part of that loader, unless it is detached. A cycle across members is not detected;
     /// those loads wait until ``NamespaceOptions/timeout``.
     case recursiveLoad(key: String)
+    /// The task was cancelled before the answer arrived.
+    ///
+    /// A write that had been sent by then `mayBeApplied`, also after this error; one that had not is never applied.
+    case cancelled(mayBeApplied: Bool)
+    /// Loaders work without the cluster for the keys of these primaries, or for all keys if the member knows no owner.
+    case degraded(silentMembers: [String])
 
     init(_ failure: OperationFailure) {
         switch failure {

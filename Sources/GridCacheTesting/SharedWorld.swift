@@ -38,6 +38,19 @@ final class SharedWorld: Sendable {
         return try world.withLock { (world) throws(Failure) in try body(world) }
     }
 
+    /// Lets time pass until `end` or until `isDone`, and fires each timer on time, since it may end the wait.
+    func live(until end: Instant, orUntil isDone: (borrowing SimulatedCluster) -> Bool) {
+        // Each round reaches the end or a timer.
+        while true {
+            let stop = min(end, timers.withLock { $0.pending.isEmpty ? end : $0.earliest })
+            let isOver = use { world in
+                let cluster = copy world
+                return cluster.live(until: stop) { isDone(cluster) } || cluster.now >= end
+            }
+            if isOver { return }
+        }
+    }
+
     /// Calls `body` after `delay` in virtual time; returns a closure that cancels the call.
     func schedule(after delay: Duration, _ body: @escaping @Sendable () -> Void) -> @Sendable () -> Void {
         let dueAt = world.withLock { $0.now } + delay

@@ -11,7 +11,7 @@ internal import GridVersioning
 
 /// One process of a simulated member, as its `GridCache` uses it.
 ///
-/// Operations run synchronously: each advances virtual time until its answer arrives.
+/// Operations run synchronously: each advances virtual time until its answer arrives, or its caller stops waiting.
 final class SimulatedHost: NodeHost {
     let identity: LinkIdentity
     let replica: Replica
@@ -93,8 +93,17 @@ final class SimulatedHost: NodeHost {
         return version
     }
 
-    func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void) {
-        let answer = world.use { $0.request(request, life: life, of: member) }
+    /// Leaves every change to a data plane, which records it.
+    func changeLocally(_ request: CacheRequest) -> CacheAnswer? { nil }
+
+    func submit(
+        _ request: CacheRequest, holding ticket: RequestTicket,
+        _ completion: @escaping @Sendable (CacheAnswer) -> Void
+    ) {
+        guard ticket.send() else { return }
+        let found = answer(holding: ticket) { $0.begin(request, life: life, of: member, $1) }
+        let answer = world.use { $0.conclude(request, with: found, of: member) }
+        guard ticket.isAwaited else { return }
         switch request {
         // Claiming a loader's lease does not wake the waiting tasks, so there is nothing to deliver.
         case .update(let update, _) where update.labelling == .leasing && update.reportsPrevious: break
@@ -104,25 +113,41 @@ final class SimulatedHost: NodeHost {
         completion(answer)
     }
 
-    func perform(
-        _ clusterQuery: ClusterQuery,
+    func submit(
+        _ clusterQuery: ClusterQuery, holding ticket: RequestTicket,
         _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
     ) {
-        let result = world.use { $0.clusterQuery(clusterQuery, life: life, of: member) }
+        guard ticket.send() else { return }
+        let result = answer(holding: ticket) { $0.begin(clusterQuery, life: life, of: member, $1) }
+        guard ticket.isAwaited else { return }
         switch clusterQuery {
         case .invalidate, .flush: deliverUpdates()
         default: break
         }
-        completion(result)
+        completion(result ?? .failure(.interrupted(writes: clusterQuery.isUpdate)))
+    }
+
+    func send(_ background: BackgroundRequest) { world.use { $0.send(background, life: life, of: member) } }
+
+    /// Lets time pass until what `begin` starts is answered; `nil` if the process or the caller's wait ends first.
+    private func answer<Answer: Sendable>(
+        holding ticket: RequestTicket,
+        to begin: (borrowing SimulatedCluster, @escaping @Sendable (Answer) -> Void) -> Instant
+    ) -> Answer? {
+        let answer = Locked<Answer?>(nil)
+        let end = world.use { begin($0) { found in answer.withLock { $0 = found } } }
+        world.live(until: end) { world in
+            answer.withLock { $0 != nil } || !ticket.isAwaited || world.life(life, of: member) == nil
+        }
+        world.use { $0.waitOutPause(of: member) }
+        return answer.withLock { $0 }
     }
 
     func publish(_ message: ChannelMessage) {
-        world.use { world in
-            world.publish(message, life: life, of: member)
-            // The query is answered only after the message has been sent.
-            _ = world.clusterQuery(.visibility, life: life, of: member)
-            world.advance(by: world.propagationTime)
-        }
+        world.use { $0.publish(message, life: life, of: member) }
+        // The query is answered only after the message has been sent.
+        submit(.visibility, holding: RequestTicket()) { _ in }
+        world.use { $0.advance(by: $0.propagationTime) }
     }
 
     func observeChannels(_ observer: MessageInbox.Observer) { replica.inbox.add(observer) }

@@ -97,7 +97,8 @@ struct FailingOriginTests {
     @Test("Failing refreshes back off, and the value stays", arguments: LoadingRig.Shape.all)
     func failingRefresh(shape: LoadingRig.Shape) async throws {
         let rig = try LoadingRig(shape) { $0.refreshAhead = .seconds(50) }
-        try await rig.set("old", for: .seconds(40))
+        try await rig.set("old")
+        await rig.pass(.seconds(11))
 
         for caller in 0..<50 {
             #expect(await rig.outcome(of: rig.call(by: caller, loading: "outage", in: .zero)).value == "old")

@@ -143,14 +143,13 @@ final class LoadingRig: Sendable {
     /// Returns when every call, every load and every loader sleeps.
     private func rest() async {
         let registries = cluster.members.map(\.cache.namespaceStates)
-        let flights = registries.map { $0.state(of: "n").flights }
         // The counts are not read at one moment, so they have to agree several times in a row.
         var agreementCount = 0
         while agreementCount < 5, !Task.isCancelled {
             await Task.yield()
             let (callCount, alarms) = state.withLock { ($0.openCallCount, $0.alarms) }
             let taskCount =
-                callCount + flights.map(\.tasks.count).reduce(0, +)
+                callCount + registries.flatMap(\.all).map(\.tasks.count).reduce(0, +)
                 + registries.map(\.graph.loadCount).reduce(0, +)
             let sleeperCount = (alarms + registries.flatMap(\.waits.all).map(\.alarm)).count(
                 where: \.hasSleeper)

@@ -77,6 +77,121 @@ struct SchemaVersionTests {
         #expect(try await deploy.new.update(7) { $0 ?? NewUser(fullName: "none") }?.fullName == "none")
     }
 
+    private struct Outage: Error {}
+
+    /// The namespace as two releases have it.
+    private func releases(
+        _ versions: [Int], in cluster: TestCluster, _ change: (inout NamespaceOptions) -> Void = { _ in }
+    ) -> (CacheNamespace<String>, CacheNamespace<String>) {
+        let both = versions.enumerated().map { member, version in
+            cluster.texts(at: member) {
+                ($0.schemaVersion, $0.writeConcern) = (version, .all)
+                change(&$0)
+            }
+        }
+        return (both[0], both[1])
+    }
+
+    private static let pairs = [[0, 1], [1, 0], [1, 2]]
+
+    @Test("Updates keep the sessions of the other version, and a deletion ends all", arguments: pairs)
+    func sessions(versions: [Int]) async throws {
+        let (old, new) = releases(versions, in: try TestCluster.ofFour())
+        try await old.set("k", to: "a")
+
+        #expect(try await new.update("k") { $0 } == nil)
+        #expect(try await old.get("k") == "a")
+        for _ in 0..<2 {
+            try await new.update("k") { ($0 ?? "") + "n" }
+            try await old.update("k") { ($0 ?? "") + "o" }
+        }
+        #expect(try await [old.get("k"), new.get("k")] == ["aoo", "nn"])
+
+        try await new.update("k") { _ in nil }
+        #expect(try await [old.get("k"), new.get("k")] == [nil, nil])
+    }
+
+    @Test("An update of a loaded value ends the one that the other version has loaded", arguments: pairs)
+    func updateOfLoaded(versions: [Int]) async throws {
+        let (old, new) = releases(versions, in: try TestCluster.ofFour())
+        for release in [old, new] { _ = try await release.get("k") { "Ada" } }
+
+        try await new.update("k") { $0.map { _ in "Grace" } }
+
+        #expect(try await old.get("k") { "Grace" } == "Grace")
+    }
+
+    @Test(
+        "A reload, an absence or a failure leaves the other version its stale value", arguments: pairs,
+        ["new", "nil", "outage"])
+    func staleValue(versions: [Int], result: String) async throws {
+        let cluster = try TestCluster.ofFour()
+        let (old, new) = releases(versions, in: cluster) { $0.staleIfError = .seconds(30) }
+        for release in [old, new] { _ = try await release.get("k") { "first" } }
+        cluster.advance(by: .seconds(65))
+
+        _ = try await new.get("k") { () -> String? in
+            guard result != "outage" else { throw Outage() }
+            return result == "nil" ? nil : result
+        }
+
+        #expect(try await old.get("k") == nil)
+        #expect(try await old.get("k") { () -> String in throw Outage() } == "first")
+        await old.waitForLoads()
+        #expect(try await new.get("k") == (result == "new" ? "new" : nil))
+        cluster.advance(by: .seconds(30))
+        await #expect(throws: Outage.self) { try await old.get("k") { () -> String in throw Outage() } }
+    }
+
+    @Test("A backoff holds only for the version whose loads have failed", arguments: pairs, [false, true])
+    func backoff(versions: [Int], hasValue: Bool) async throws {
+        let cluster = try TestCluster.ofFour()
+        let (old, canary) = releases(versions, in: cluster) { $0.failureBackoff = .seconds(20) }
+        if hasValue { try await old.set("k", to: "old", expiring: .after(.seconds(5))) }
+        for _ in 0..<5 { _ = try? await canary.get("k") { () -> String in throw Outage() } }
+        #expect(try await old.get("k") == (hasValue ? "old" : nil))
+        cluster.advance(by: .seconds(6))
+
+        #expect(try await old.get("k") { "loaded" } == "loaded")
+
+        await #expect(throws: (any Error).self) { try await canary.get("k") { "early" } }
+        #expect(canary.statistics.loadCount == 3)
+        cluster.advance(by: .seconds(15))
+        #expect(try await [canary.get("k") { "late" }, old.get("k") { "again" }] == ["late", "loaded"])
+    }
+
+    @Test("An absence holds only for the version that has loaded it", arguments: pairs, [false, true])
+    func absence(versions: [Int], isValueFirst: Bool) async throws {
+        let cluster = try TestCluster.ofFour()
+        let (old, canary) = releases(versions, in: cluster) { $0.negativeTimeToLive = .seconds(10) }
+        if isValueFirst { _ = try await old.get("k") { "old" } }
+
+        for _ in 0..<3 {
+            #expect(try await canary.get("k") { () -> String? in nil } == nil)
+            #expect(try await old.get("k") { () -> String? in "old" } == "old")
+        }
+
+        #expect([old, canary].map(\.statistics.loadCount) == [1, 1])
+        cluster.advance(by: .seconds(11))
+        #expect(try await canary.get("k") { () -> String? in "new" } == "new")
+        #expect(try await old.get("k") == "old")
+    }
+
+    @Test("A refresh leaves the other version its value until that expires", arguments: pairs)
+    func refresh(versions: [Int]) async throws {
+        let cluster = try TestCluster.ofFour()
+        let (old, new) = releases(versions, in: cluster) { $0.refreshAhead = .seconds(20) }
+        for release in [old, new] { _ = try await release.get("k") { "first" } }
+        cluster.advance(by: .seconds(45))
+
+        _ = try await new.get("k") { "second" }
+        await new.waitForLoads()
+
+        #expect(try await [old.get("k"), new.get("k")] == ["first", "second"])
+        cluster.advance(by: .seconds(16))
+        #expect(try await [old.get("k"), new.get("k")] == [nil, "second"])
+    }
+
     @Test("Values that are too large together are stored one at a time")
     func tooLarge() async throws {
         var options = GridCache.Options()

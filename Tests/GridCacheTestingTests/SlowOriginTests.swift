@@ -106,16 +106,15 @@ struct SlowOriginTests {
         #expect(try await rig.texts(of: 1).get("k") == "new")
     }
 
-    @Test("A stalled cluster causes no second load", arguments: LoadingRig.Shape.all)
+    @Test(
+        "A result is stored although the cluster stalls when the load ends", arguments: LoadingRig.Shape.all)
     func stalledCluster(shape: LoadingRig.Shape) async throws {
         let rig = try LoadingRig(shape)
         let key = try #require(
             (0..<100).map { "k\($0)" }.first { !rig.cluster.owners(of: "n:\($0)").contains(0) })
-        // Long enough for a read and a claim to time out.
-        for member in 1..<4 { rig.cluster[member].pause(for: .milliseconds(2_200)) }
         let first = rig.call(key, loading: "first", in: .seconds(3))
         await rig.pass(.seconds(2))
-        // The same for storing the result.
+        // Long enough for two requests to time out.
         for member in 1..<4 {
             rig.cluster[member].pause(for: .milliseconds(2_500), after: .milliseconds(500))
         }

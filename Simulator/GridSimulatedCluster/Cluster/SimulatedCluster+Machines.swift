@@ -170,13 +170,11 @@ extension SimulatedCluster {
                 invariants.report(.unknownAnswer, "\(life.id) answered an operation twice", in: self)
                 continue
             }
-            if !takeOutsideAnswer(completed.answer, to: operation) {
-                observer?.finish(operation, with: completed.answer)
-            }
+            observer?.finish(operation, with: completed.answer)
         }
         for completed in effects.completedQueries
         where observer?.take(completed, from: life, plane: number) != true && !box.calls.take(completed) {
-            finish(completed)
+            finish(completed, of: life)
         }
         for message in life.messages?.take() ?? [] {
             for observer in messageObservers { observer(message, life) }

@@ -47,9 +47,8 @@ package final class SimulatedCluster {
     package var deaths: DeathLedger
     package let invariants: MemberInvariants
 
-    /// The latest request of code outside of the simulation.
-    var outside: OutsideRequest?
-    var outsideQuery: OutsideQuery?
+    /// The unanswered queries of code outside of the simulation.
+    var outsideQueries: [OutsideQuery] = []
     /// The keys that such code has changed.
     var changedKeys = OrderedKeyMap<Bool>()
     /// Called within the event in which a process gets a message to a channel.

@@ -72,7 +72,7 @@ extension SimulatedCluster {
         return members[member].moment(at: now)
     }
 
-    func waitOutPause(of member: Int) {
+    package func waitOutPause(of member: Int) {
         // Another pause may begin before this one ends.
         while let end = pauseEnd(of: member) { live(until: end) { false } }
     }

@@ -1,42 +1,70 @@
 import GridCollections
-import GridDeterminism
+package import GridDeterminism
 import GridIdentity
-import GridNode
+package import GridNode
 package import GridReplication
 import GridStore
 package import GridVersioning
 
-/// A request of code outside of the simulation, which waits for its answer.
-struct OutsideRequest {
-    /// Negative, to differ from the positions in the history of the clients.
-    let number: Int
-    var answer: CacheAnswer?
-}
-
 /// What threads of an app do with the member in their process.
 extension SimulatedCluster {
     /// Carries a request out through a data plane, and lives on until it is answered.
-    ///
-    /// Every request is answered within its timeout; if it were not, this would end a second later all the same.
     package func request(_ request: CacheRequest, life number: Int, of member: Int) -> CacheAnswer {
+        var answer: CacheAnswer?
+        let end = begin(request, life: number, of: member) { answer = $0 }
+        live(until: end) { answer != nil }
+        return conclude(request, with: answer, of: member)
+    }
+
+    /// Begins a request, whose answer goes to `completion` within an event.
+    ///
+    /// - Returns: how long to wait for the answer at most, which is a second beyond the request's timeout.
+    package func begin(
+        _ request: CacheRequest, life number: Int, of member: Int,
+        _ completion: @escaping (CacheAnswer) -> Void
+    ) -> Instant {
         waitOutPause(of: member)
-        guard let life = askedLife(number, of: member) else { return .failed(.shuttingDown) }
-        let outside = (self.outside?.number ?? 0) - 1
-        self.outside = OutsideRequest(number: outside, answer: nil)
+        guard let life = askedLife(number, of: member) else {
+            completion(.failed(.shuttingDown))
+            return now
+        }
         record(.request, life, machine: .plane(0), text: request.account)
+        remember(request)
         drivePlane(0, of: life) { plane, moment, effects in
             switch plane.begin(request, at: moment, into: &effects) {
-            case .answered(let answer): self.outside?.answer = answer
-            case .pending(let id): life.planes[0].operations[id.rawValue] = outside
+            case .answered(let answer): completion(answer)
+            case .pending(let id):
+                life.planes[0].calls.add(id) {
+                    completion($0 ?? .failed(.interrupted(writes: request.isUpdate)))
+                }
             }
         }
-        let timeout = life.configuration.dataPlane.readTimeout + life.configuration.dataPlane.writeTimeout
-        live(until: now + timeout + .seconds(1)) { self.outside?.answer != nil || life.isOver }
+        return now + life.configuration.dataPlane.readTimeout + life.configuration.dataPlane.writeTimeout
+            + .seconds(1)
+    }
+
+    /// Ends the wait for a request once its member runs, and adds the outcome to the account.
+    package func conclude(_ request: CacheRequest, with answer: CacheAnswer?, of member: Int) -> CacheAnswer {
         waitOutPause(of: member)
-        let answer = self.outside?.answer ?? .failed(.interrupted(writes: request.isUpdate))
-        remember(request)
+        let answer = answer ?? .failed(.interrupted(writes: request.isUpdate))
         note("\(members[member].name): \(request.sentence): \(answer.account)", .other, by: member)
         return answer
+    }
+
+    /// Sends a series of requests as time passes.
+    package func send(_ background: BackgroundRequest, life number: Int, of member: Int) {
+        let step: () -> Void = { [unowned self] in begin(background, life: number, of: member) }
+        schedule(.step(step), at: now + background.delay)
+    }
+
+    private func begin(_ background: BackgroundRequest, life number: Int, of member: Int) {
+        if let end = pauseEnd(of: member) {
+            return schedule(.step({ [unowned self] in begin(background, life: number, of: member) }), at: end)
+        }
+        _ = begin(background.request, life: number, of: member) { [unowned self] answer in
+            guard let next = background.next(answer, members[member].wall(at: now)) else { return }
+            send(next, life: number, of: member)
+        }
     }
 
     /// Makes a change on the thread of the app, if no other copy is needed before it is acknowledged.
@@ -66,13 +94,6 @@ extension SimulatedCluster {
         var woken: [Outbox] = []
         defer { for outbox in woken { post(.wokenOutbox(outbox), of: life) } }
         return Executor(replica).answer(request, at: wall, waking: &woken)
-    }
-
-    /// Takes an answer for a request from outside; returns whether it was for one.
-    func takeOutsideAnswer(_ answer: CacheAnswer, to operation: Int) -> Bool {
-        guard operation < 0 else { return false }
-        if operation == outside?.number { outside?.answer = answer }
-        return true
     }
 
     /// The keys that were changed from outside are compared when the simulation is to have settled.

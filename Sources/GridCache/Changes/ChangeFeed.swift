@@ -80,7 +80,7 @@ final class ChangeFeed: Sendable {
             case .refused: throw .tooManyWatchers(maximum: ChangeLog.maximumInterestCount)
             case .ask(let question):
                 hasWaited = true
-                try await ask(question, of: cache)
+                do { try await ask(question, of: cache) } catch { if !error.isCancellation { throw error } }
             case .sleep(let isLeader):
                 hasWaited = true
                 if isLeader {

@@ -1,9 +1,8 @@
 /// Why ``GridCache/GridCache/withLock(_:leaseDuration:waitingAtMost:_:)`` did not run its body under the lock to the end.
 ///
-/// The call can also throw ``GridCacheError``. It does so if the owners did not answer for as long as it waited; a request to
-/// acquire or release the lock that gets no answer may leave it taken until its lease ends. It throws ``GridCacheError/shutDown``
-/// if a shutdown has cancelled the body, and the body throws `CancellationError`. Renewals end when the member stops, so the lock
-/// of a body that outlasts the shutdown stays taken until its lease ends.
+/// The call can also throw ``GridCacheError``. It does so if the owners did not answer for as long as it waited. It throws
+/// ``GridCacheError/shutDown`` if a shutdown has cancelled the body, and the body throws `CancellationError`. Renewals end when the
+/// member stops, so the lock of a body that outlasts the shutdown stays taken until its lease ends.
 @nonexhaustive
 public enum CacheLockError: Error, Hashable, Sendable {
     /// The lease is shorter than a second or longer than a day. The body did not run.

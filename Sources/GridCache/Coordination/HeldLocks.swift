@@ -1,37 +1,47 @@
 private import GridCollections
 
-/// The locks that callers at this member hold, so that a shutdown can release them.
+/// The locks that callers at this member hold or are claiming, so that a shutdown can release them.
 final class HeldLocks: Sendable {
     private struct State {
         var holds: [ObjectIdentifier: LockHold] = [:]
-        var isShutDown = false
+        var isClosed = false
+        var isAwaited = false
     }
 
-    private let state = Locked(State())
-    private let released = Alarm()
+    /// The waits of the callers that want a lock.
+    let waits = TimedWaits()
 
-    /// Registers a hold; after the shutdown, it cancels the hold's body at once.
-    func add(_ hold: LockHold) {
-        let isShutDown = state.withLock { state in
-            state.holds[ObjectIdentifier(hold)] = hold
-            return state.isShutDown
+    private let state = Locked(State())
+    /// A shutdown often runs in a cancelled task.
+    private let released = Alarm(ignoresCancellation: true)
+
+    /// Registers a hold before its claim; returns `false`, having done nothing, once the shutdown has begun.
+    func add(_ hold: LockHold) -> Bool {
+        state.withLock { state in
+            if !state.isClosed { state.holds[ObjectIdentifier(hold)] = hold }
+            return !state.isClosed
         }
-        if isShutDown { hold.shutDown() }
     }
 
     func remove(_ hold: LockHold) {
         let isLast = state.withLock { state in
-            state.holds[ObjectIdentifier(hold)] = nil
-            return state.isShutDown && state.holds.isEmpty
+            state.holds.removeValue(forKey: ObjectIdentifier(hold)) != nil && state.isClosed
+                && state.holds.isEmpty
         }
         if isLast { released.ring() }
     }
 
-    /// Cancels all bodies, and waits until they have returned and their locks are released, but no longer than `limit`.
-    func shutDown(on host: any NodeHost, within limit: Duration) async {
-        let holds = state.withLock { exchange(&$0.isShutDown, with: true) ? [] : Array($0.holds.values) }
-        guard !holds.isEmpty else { return }
+    /// Refuses further claims, interrupts the callers that wait, and cancels all bodies.
+    func close() {
+        let holds = state.withLock { exchange(&$0.isClosed, with: true) ? [] : Array($0.holds.values) }
         for hold in holds { hold.shutDown() }
+        waits.shutDown()
+    }
+
+    /// Closes, and waits until all bodies have returned and their locks are released, but no longer than `limit`.
+    func shutDown(on host: any NodeHost, within limit: Duration) async {
+        close()
+        guard state.withLock({ !exchange(&$0.isAwaited, with: true) && !$0.holds.isEmpty }) else { return }
         await host.waitForInvalidation(released, atMost: limit)
     }
 }

@@ -40,23 +40,44 @@ struct LockEntry: Sendable {
     }
 
     /// Returns `nil` when another caller holds the lock.
-    func claim() async throws(GridCacheError) -> Grant? { try await change(.store(holder), if: .ifAbsent) }
+    func claim(within limit: CallLimit) async throws(GridCacheError) -> Grant? {
+        try await change(.store(holder), if: .ifAbsent, within: limit)
+    }
 
     /// Returns `nil` when the lock is no longer this caller's.
     func renew(_ grant: Grant) async throws(GridCacheError) -> Grant? {
-        try await change(.keep, if: .ifVersion(grant.version))
+        try await change(.keep, if: .ifVersion(grant.version), within: CallLimit(ignoresCancellation: true))
     }
 
     /// Returns whether the lock was still this caller's; `grant` need not be the latest.
-    func release(_ grant: Grant) async throws(GridCacheError) -> Bool {
-        try await change(.delete, if: .ifVersion(grant.version)) != nil
+    ///
+    /// Without an answer it returns `nil`, and the release goes on in the background.
+    func release(_ grant: Grant) async -> Bool? {
+        // A cancelled caller waits briefly too, so that the lock is usually free when its call returns.
+        let limit =
+            CallLimit.isCancelled
+            ? CallLimit(deadline: cache.now + cache.graceTime, ignoresCancellation: true) : CallLimit()
+        do {
+            return try await change(.delete, if: .ifVersion(grant.version), within: limit) != nil
+        } catch {
+            abandon()
+            return nil
+        }
+    }
+
+    /// Releases the lock in the background, if it is or becomes this caller's.
+    func abandon() {
+        cache.leftovers.add(for: key, lasting: leaseDuration, at: cache) { [key, holder] held, _ in
+            held.value == holder
+                ? EntryUpdate(key: key, condition: .ifVersion(held.version), value: .delete) : nil
+        }
     }
 
     /// How long the lock stays taken unless it is renewed; `nil` when it is free.
     ///
     /// After this call, the primary notifies the ``GridNode/KeyWaits`` of this member of the next change.
-    func remainingTime() async throws(GridCacheError) -> Duration? {
-        let held = try await cache.decide(LeaseClaim.look(at: key), .one).previous
+    func remainingTime(within limit: CallLimit) async throws(GridCacheError) -> Duration? {
+        let held = try await cache.decide(LeaseClaim.look(at: key), .one, within: limit).previous
         return held.map { ($0.expiry ?? .maximum).elapsed(since: cache.wall) }
     }
 
@@ -65,7 +86,9 @@ struct LockEntry: Sendable {
         max(duration - cache.wall.elapsed(since: grant.askedAt), .zero)
     }
 
-    private func change(_ value: EntryUpdate.ValueChange, if condition: EntryUpdate.Condition)
+    private func change(
+        _ value: EntryUpdate.ValueChange, if condition: EntryUpdate.Condition, within limit: CallLimit
+    )
         async throws(GridCacheError) -> Grant?
     {
         var update = EntryUpdate(key: key, condition: condition, value: value, reportsPrevious: true)
@@ -76,7 +99,7 @@ struct LockEntry: Sendable {
                 update.expiry = .at(now + leaseDuration + cache.options.maximumClockOffset)
             }
             // With a quorum, the lock survives the crash of its primary.
-            let result = try await cache.decide(update, .quorum)
+            let result = try await cache.decide(update, .quorum, within: limit)
             if let version = result.version { return Grant(version: version, askedAt: now) }
             guard let held = result.previous, held.value == holder else { return nil }
             update.condition = .ifVersion(held.version)

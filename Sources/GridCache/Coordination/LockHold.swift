@@ -37,6 +37,9 @@ final class LockHold: Sendable {
         func end() { held.withLock { $0.body = nil } }
     }
 
+    /// The hold whose body the current task belongs to.
+    @TaskLocal static var current: LockHold?
+
     private let entry: LockEntry
     private let state = Locked(State())
     private let granted = Alarm()
@@ -45,6 +48,9 @@ final class LockHold: Sendable {
 
     private var fate: Fate { state.withLock { $0.fate } }
     private var isShutDown: Bool { state.withLock { $0.isShutDown } }
+
+    /// Whether a shutdown waits for the body, whose calls to the cache then go through although it is cancelled.
+    var isFinishing: Bool { state.withLock { $0.isShutDown && $0.fate == .held } }
 
     init(of entry: LockEntry) { self.entry = entry }
 
@@ -84,16 +90,15 @@ final class LockHold: Sendable {
         else {
             throw CancellationError()
         }
-        return try await body(admission.get())
+        return try await Self.$current.withValue(self) { try await body(admission.get()) }
     }
 
     /// Holds the lock until the body, the one task of `group`, has returned.
     private func supervise<Output: Sendable>(
         _ group: inout ThrowingTaskGroup<Output, any Error>, under grant: LockEntry.Grant
     ) async throws -> Output {
-        let held = entry.cache.lockQueues.held
-        held.add(self)
-        defer { held.remove(self) }
+        // Before the call returns to its caller's executor, which a shutdown must not depend on.
+        defer { entry.cache.lockQueues.held.remove(self) }
         async let renewed = keepRenewing(grant)
         let admission = await admit(grant)
         state.withLock { $0.admission = admission }
@@ -101,8 +106,8 @@ final class LockHold: Sendable {
         await ended.wait()
         group.cancelAll()
         let (latest, result) = await (renewed, group.nextResult())
-        // If the release fails, the lock expires by itself. It has protected the body if that returned within the lease.
-        let wasHeld = try? await entry.release(latest)
+        // If the release gets no answer, the lock has protected a body that returned within the lease.
+        let wasHeld = await entry.release(latest)
         guard case .finished(let time) = fate, wasHeld ?? (time < latest.askedAt + entry.leaseDuration),
             let result
         else { throw CacheLockError.lost(name: entry.name) }

@@ -1,3 +1,4 @@
+internal import GridDeterminism
 internal import GridNode
 
 /// One call that wants a lock; each of its loops ends with the timeout.
@@ -13,6 +14,7 @@ struct LockWaiter: Sendable {
     private let entry: LockEntry
     private let timeout: Duration
     private let wait: TimedWait
+    private let limit: CallLimit
 
     private var cache: GridCache { entry.cache }
     private var alarm: Alarm { wait.alarm }
@@ -21,6 +23,9 @@ struct LockWaiter: Sendable {
     /// `wait` must have been started with `timeout`.
     init(for entry: LockEntry, atMost timeout: Duration, within wait: TimedWait) {
         (self.entry, self.timeout, self.wait) = (entry, timeout, wait)
+        // Even the shortest wait has time for one claim, and a single try takes as long as its request.
+        let cache = entry.cache
+        limit = CallLimit(deadline: timeout > .zero ? cache.now + max(timeout, cache.graceTime) : nil)
     }
 
     /// Takes the lock, runs `body` and releases the lock.
@@ -29,24 +34,32 @@ struct LockWaiter: Sendable {
     {
         cache.lockQueues.add(alarm, for: entry.key)
         defer { cache.lockQueues.remove(alarm, for: entry.key) }
-        return try await LockHold(of: entry).run(body) { try await acquire() }
+        let hold = LockHold(of: entry)
+        defer { cache.lockQueues.held.remove(hold) }
+        return try await hold.run(body) { try await acquire(for: hold) }
     }
 
-    private func acquire() async throws -> LockEntry.Grant {
+    /// `hold` is registered for as long as the lock may be this caller's, so that a shutdown waits for its release.
+    private func acquire(for hold: LockHold) async throws -> LockEntry.Grant {
         try Task.checkCancellation()
-        var failure: GridCacheError?
+        var (failure, isInDoubt) = (GridCacheError?.none, false)
+        defer { if isInDoubt { entry.abandon() } }
         repeat {
             guard cache.lockQueues.isFirst(alarm, for: entry.key) else {
                 if isWaiting { await alarm.wait() }
                 continue
             }
+            guard cache.lockQueues.held.add(hold) else { throw GridCacheError.shutDown }
             do throws(GridCacheError) {
-                let grant = try await entry.claim()
+                let grant = try await entry.claim(within: limit)
+                (failure, isInDoubt) = (nil, false)
                 if let grant, entry.time(until: entry.leaseDuration, after: grant) > .zero { return grant }
-                failure = nil
+                if grant == nil { cache.lockQueues.held.remove(hold) } else { isInDoubt = true }
                 await waitUntilFree()
             } catch {
-                guard error.mayPass else { throw error }
+                isInDoubt = isInDoubt || error != .cancelled(mayBeApplied: false)
+                guard !error.isCancellation else { break }
+                guard error.isOutage || error.isContention else { throw error }
                 failure = error
                 await pause(atMost: Self.pauseAfterFailure)
             }
@@ -62,7 +75,7 @@ struct LockWaiter: Sendable {
         let listener = cache.replica.waits.add(for: entry.key, tags: []) { [alarm] _ in alarm.ring() }
         defer { cache.replica.waits.remove(listener) }
         do {
-            while isWaiting, let rest = try await entry.remainingTime() {
+            while isWaiting, let rest = try await entry.remainingTime(within: limit) {
                 await pause(atMost: min(max(rest, Self.pauses.lowerBound), Self.pauses.upperBound))
             }
         } catch {
@@ -77,11 +90,5 @@ struct LockWaiter: Sendable {
 }
 
 extension GridCacheError {
-    /// Whether the same request can succeed a little later.
-    fileprivate var mayPass: Bool {
-        switch self {
-        case .timedOut, .ownersUnreachable, .overloaded, .notReady, .contended: true
-        default: false
-        }
-    }
+    fileprivate var isContention: Bool { if case .contended = self { true } else { false } }
 }

@@ -1,3 +1,4 @@
+internal import GridDeterminism
 internal import GridNode
 internal import GridReplication
 internal import GridStore
@@ -16,30 +17,39 @@ struct EntryRevision {
     var tags: [TagID] = []
     var staleWindow = Duration.zero
     var concern: WriteConcern?
+    /// How long each request may take.
+    var timeout: Duration?
+    /// Further tags for a key without a value.
+    var firstTags: [TagID] = []
+
+    private var limit: CallLimit { CallLimit(deadline: timeout.map { cache.now + $0 }) }
 
     /// Returns the new value; `nil` stands for none.
     func carryOut(_ transform: ([UInt8]?) async throws -> [UInt8]?) async throws -> [UInt8]? {
-        var current = try await cache.fetch(.orderedRead(key: key))
+        var current = try await cache.fetch(.orderedRead(key: key), within: limit)
         for _ in 0..<Self.maximumAttemptCount {
-            let (label, isInvalidated) = try label(replacing: current?.parsedLabel)
+            let (label, isInvalidated) = try label(
+                replacing: current?.parsedLabel, adding: current == nil ? firstTags : [])
             let source = isInvalidated ? nil : current
             let value = try await transform(source?.value)
             var update = update(from: source, to: value, behind: label)
             update.condition = current.map { .ifVersion($0.version) } ?? .ifAbsent
             // A reported previous entry lacks its label, so an update with tags reads the entry again instead.
             update.reportsPrevious = tags.isEmpty
-            let result = try await cache.decide(update, concern)
+            let result = try await cache.decide(update, concern, within: limit)
             if result.isApplied { return value }
-            try Task.checkCancellation()
-            current = tags.isEmpty ? result.previous : try await cache.fetch(.orderedRead(key: key))
+            if CallLimit.isCancelled { throw CancellationError() }
+            current =
+                tags.isEmpty ? result.previous : try await cache.fetch(.orderedRead(key: key), within: limit)
         }
         throw GridCacheError.contended(attemptCount: Self.maximumAttemptCount)
     }
 
     /// The label for the new value, or `nil` to keep the existing one; and whether the old value has been invalidated.
-    private func label(replacing held: EntryLabel?) throws(GridCacheError) -> (
+    private func label(replacing held: EntryLabel?, adding added: [TagID]) throws(GridCacheError) -> (
         EntryLabel?, isInvalidated: Bool
     ) {
+        let tags = tags + added.filter { !self.tags.contains($0) }
         let kept = held?.tags ?? []
         let all = kept + tags.filter { !kept.contains($0) }
         guard all.count > kept.count else { return (nil, false) }

@@ -1,4 +1,5 @@
 internal import GridDeterminism
+internal import GridNode
 internal import GridReplication
 
 // Conditional changes. The key's primary executes each one atomically. During a partition each side may execute one; afterwards
@@ -137,9 +138,15 @@ extension GridCache {
 
     /// Executes an update, and returns whether its condition held and what it did.
     func decide(
-        _ update: EntryUpdate, _ concern: WriteConcern?
+        _ update: EntryUpdate, _ concern: WriteConcern?, within limit: CallLimit = CallLimit()
     ) async throws(GridCacheError) -> UpdateResult {
-        switch await perform(.update(update, concern: (concern ?? options.writeConcern).core)) {
+        // No answer may come to end what this process has loaded for the key without the cluster, before or meanwhile.
+        let endsLoads = update.labelling != .leasing
+        if endsLoads { replica.waits.noteChange(ofKey: update.key.span) }
+        defer { if endsLoads { replica.waits.noteChange(ofKey: update.key.span) } }
+        switch try await perform(
+            .update(update, concern: (concern ?? options.writeConcern).core), within: limit)
+        {
         case .updated(let result) where result.collection != nil: throw .notAString
         case .updated(let result): return result
         case .failed(let failure): throw GridCacheError(failure)

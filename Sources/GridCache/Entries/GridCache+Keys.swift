@@ -30,17 +30,6 @@ extension GridCache {
         try await find(.count).keyCount
     }
 
-    func find(_ clusterQuery: ClusterQuery) async throws(GridCacheError) -> ClusterQueryResults {
-        let result = await withCheckedContinuation { continuation in
-            // The host answers every query exactly once, even after a shutdown.
-            host.perform(clusterQuery) { continuation.resume(returning: $0) }
-        }
-        switch result {
-        case .success(let findings): return findings
-        case .failure(let failure): throw GridCacheError(failure)
-        }
-    }
-
     /// The keys of a cluster, in no order; see ``GridCache/GridCache/keys(matching:)``.
     public struct Keys: AsyncSequence, Sendable {
         let cache: GridCache

@@ -1,3 +1,4 @@
+internal import GridNode
 internal import GridReplication
 internal import GridStore
 
@@ -55,7 +56,13 @@ extension GridCache {
     /// Invalidates up to 1,024 tags at once, as ``invalidate(tag:)`` does.
     public func invalidate(tags: [String]) async throws(GridCacheError) {
         let ids = try TagID.all(named: tags, atMost: ClusterQuery.maximumTagCount)
-        if !ids.isEmpty { _ = try await find(.invalidate(ids)) }
+        if !ids.isEmpty { try await invalidate(ids) }
+    }
+
+    func invalidate(_ tags: [TagID], within limit: CallLimit = CallLimit()) async throws(GridCacheError) {
+        // Even an invalidation that fails ends what this process has loaded without the cluster.
+        replica.waits.noteInvalidation(of: tags)
+        _ = try await find(.invalidate(tags), within: limit)
     }
 }
 

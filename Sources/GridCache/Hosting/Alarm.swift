@@ -9,6 +9,10 @@ package final class Alarm: Sendable {
 
     private let state = Locked(State())
 
+    private let ignoresCancellation: Bool
+
+    init(ignoresCancellation: Bool = false) { self.ignoresCancellation = ignoresCancellation }
+
     package var isRung: Bool { state.withLock { $0.isRung } }
 
     var hasSleeper: Bool { state.withLock { $0.sleeper != nil } }
@@ -21,7 +25,7 @@ package final class Alarm: Sendable {
         sleeper?.resume()
     }
 
-    /// Returns after a ring, or when the task is cancelled.
+    /// Returns after a ring, or when the task is cancelled, unless the alarm ignores that.
     package func wait() async {
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
@@ -33,7 +37,7 @@ package final class Alarm: Sendable {
                 if isRung { continuation.resume() }
             }
         } onCancel: {
-            ring()
+            if !ignoresCancellation { ring() }
         }
     }
 }

@@ -1,6 +1,6 @@
 internal import GridDeterminism
 package import GridDriver
-internal import GridNode
+package import GridNode
 internal import GridReplication
 internal import GridRuntime
 internal import GridSnapshot
@@ -34,6 +34,17 @@ extension NodeDriver: NodeHost {
             Task {
                 try? await Task.sleep(for: delay)
                 body()
+            }
+        }
+    }
+
+    package func send(_ background: BackgroundRequest) {
+        _ = loops[0].schedule(after: background.delay) { [self] hasPassed in
+            guard hasPassed else { return _ = background.next(.failed(.shuttingDown), replica.wall) }
+            RequestUrgency.$isUrgent.withValue(true) {
+                perform(background.request) { [self] answer in
+                    if let next = background.next(answer, replica.wall) { send(next) }
+                }
             }
         }
     }

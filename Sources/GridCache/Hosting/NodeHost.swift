@@ -41,14 +41,24 @@ package protocol NodeHost: AnyObject, Sendable {
         _ concern: GridReplication.WriteConcern
     ) throws(OperationFailure) -> Version?
 
-    /// Carries a request out; `completion` is called exactly once, on whatever thread has the answer.
-    func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void)
+    /// Makes a change on the calling thread if it needs no other node; otherwise it does nothing, and returns `nil`.
+    func changeLocally(_ request: CacheRequest) -> CacheAnswer?
 
-    /// Runs a cluster query; `completion` is called exactly once, on whatever thread has the answer.
-    func perform(
-        _ clusterQuery: ClusterQuery,
+    /// Carries a request out, unless its ticket is withdrawn first.
+    ///
+    /// `completion` is called at most once, on whatever thread has the answer, and for certain while the ticket is awaited.
+    func submit(
+        _ request: CacheRequest, holding ticket: RequestTicket,
+        _ completion: @escaping @Sendable (CacheAnswer) -> Void)
+
+    /// The same for a cluster query.
+    func submit(
+        _ clusterQuery: ClusterQuery, holding ticket: RequestTicket,
         _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
     )
+
+    /// Sends a series of requests, and returns at once.
+    func send(_ background: BackgroundRequest)
 
     /// Gives a message to the observers at all members, at most once and after the writes before it.
     func publish(_ message: ChannelMessage)

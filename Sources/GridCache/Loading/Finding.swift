@@ -1,4 +1,5 @@
 internal import GridStore
+internal import GridVersioning
 
 /// The result of a lookup or a load of one key, as it is passed to a caller.
 struct Finding: Sendable {
@@ -7,10 +8,12 @@ struct Finding: Sendable {
         /// The origin has no value.
         case absence
         /// A loaded value that does not encode, or whose tags are invalid.
-        case unstorable(any Sendable)
+        case unstorable(any Sendable, any Error)
     }
 
     let content: Content
+    /// When the content was current.
+    let basis: HybridTimestamp
     /// The counter of the namespace's statistics that this result increments: a hit, a stale hit or a miss.
     var event = NamespaceState.Event.miss
     /// The ``Decoded`` value of the bytes, set by the last caller that accepted this result.

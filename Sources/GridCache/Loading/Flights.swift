@@ -125,13 +125,18 @@ final class Flights: Sendable {
     func endRefresh(of keys: [[UInt8]]) { state.withLock { $0.refreshing.subtract(keys) } }
 
     /// Runs `body` in a task of its own, because a load must outlive the caller that began it.
-    func run(on executor: (any TaskExecutor)? = nil, _ body: @escaping @Sendable () async -> Void) {
+    @discardableResult
+    func run(on executor: (any TaskExecutor)? = nil, _ body: @escaping @Sendable () async -> Void) -> Task<
+        Void, Never
+    > {
         let number = nextNumber()
-        state.withLock { state in
-            state.tasks[number] = Task(executorPreference: executor) {
+        return state.withLock { state in
+            let task = Task(executorPreference: executor) {
                 await body()
                 self.state.withLock { $0.tasks[number] = nil }
             }
+            state.tasks[number] = task
+            return task
         }
     }
 

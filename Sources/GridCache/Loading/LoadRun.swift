@@ -10,13 +10,13 @@ struct LoadRun: Sendable {
 
     private enum Turn: Sendable {
         case leased(HeldLease)
-        /// The cluster could not be reached: the result is shared in this process, and not stored.
-        case unleased(number: UInt64, EntryLabel, KeyWaits.Wait)
+        /// The cluster cannot answer: the result is shared in this process, and kept while that outage lasts.
+        case unleased(number: UInt64, EntryLabel, KeyWaits.Wait, outage: UInt64?)
 
         var label: EntryLabel {
             switch self {
             case .leased(let held): held.lease.label
-            case .unleased(_, let label, _): label
+            case .unleased(_, let label, _, _): label
             }
         }
     }
@@ -27,17 +27,18 @@ struct LoadRun: Sendable {
     private(set) var indices: [Int] = []
 
     private let loader: Loader
+    private let isRefresh: Bool
     private var turns: [Turn] = []
 
     private var entries: NamespaceEntries { loader.entries }
     private var cache: GridCache { entries.cache }
-    private var flights: Flights { entries.state.flights }
+    private var flights: Flights { entries.flights }
 
-    init(of loader: Loader) { self.loader = loader }
+    init(of loader: Loader, isRefresh: Bool = false) { (self.loader, self.isRefresh) = (loader, isRefresh) }
 
-    mutating func add(_ lease: Lease, at index: Int) {
+    mutating func add(_ lease: HeldLease, at index: Int) {
         indices.append(index)
-        turns.append(.leased(HeldLease(lease, of: entries)))
+        turns.append(.leased(lease))
     }
 
     /// Adds a key to load without a lease, unless another caller of this process is doing that.
@@ -49,7 +50,7 @@ struct LoadRun: Sendable {
         }
         let label = cache.replica.tags.label(loader.tags, staleWindow: .zero, at: cache.wall)
         indices.append(index)
-        turns.append(.unleased(number: number, label, wait))
+        turns.append(.unleased(number: number, label, wait, outage: cache.outages.degrade(key)))
     }
 
     /// Runs the loader, gives the permit back, and stores the results or releases the leases.
@@ -71,7 +72,7 @@ struct LoadRun: Sendable {
         let run = self
         await run.finish(with: outcome, begunAt: began)
         if let abandoned { run.storeLateResults(of: abandoned, begunAt: began) }
-        return outcome.map { $0.map { Finding(content: $0.content) } }
+        return outcome.map { $0.map { Finding(content: $0.content, basis: basis) } }
     }
 
     /// Renews the leases until the loader returns or `wait` is interrupted; a loader that has timed out is `abandoned`.
@@ -80,10 +81,10 @@ struct LoadRun: Sendable {
         defer { scope.end() }
         if let error = wait.interruption { return (.failure(error), nil) }
         let returned = Locked<Outcome?>(nil)
-        let loading = Task { [load = loader.load, indices] in
+        let loading = Task { [load = hookedLoad] in
             let outcome: Outcome
             do {
-                outcome = .success(try await LoadScope.$current.withValue(scope) { try await load(indices) })
+                outcome = .success(try await LoadScope.$current.withValue(scope) { try await load() })
             } catch {
                 outcome = .failure(error)
             }
@@ -109,6 +110,19 @@ struct LoadRun: Sendable {
         }
     }
 
+    /// The call of the loader, within the member's hook.
+    private var hookedLoad: @Sendable () async throws -> [LoadResult] {
+        let load: @Sendable () async throws -> [LoadResult] = { [load = loader.load, indices] in
+            try await load(indices)
+        }
+        guard let hook = cache.loadHook else { return load }
+        let description = LoadDescription(
+            namespace: entries.state.name, keys: indices.map { entries.key(named: loader.keys[$0]) },
+            isRefresh: isRefresh,
+            isDegraded: turns.contains { if case .unleased = $0 { true } else { false } })
+        return { try await hook.run(description, loader: load) }
+    }
+
     /// Stores the results of a loader that has timed out, but ignores its cancellation and is still the first to finish.
     private func storeLateResults(of loading: Task<Outcome, Never>, begunAt began: UInt64) {
         Task {
@@ -130,23 +144,28 @@ struct LoadRun: Sendable {
         let (key, now) = (loader.keys[indices[position]], flights.nextNumber())
         func share(_ result: LoadResult, isCurrent: Bool) {
             flights.share(
-                .success(Finding(content: result.content)), for: key, before: isCurrent ? now : began)
+                .success(Finding(content: result.content, basis: turns[position].label.basis)), for: key,
+                before: isCurrent ? now : began)
         }
         switch (turns[position], outcome) {
         case (.leased(var held), .success(let result)):
             await held.store(result) { share(result, isCurrent: $0) }
         case (.leased(var held), .failure(let error)):
             await held.fail(with: error)
-        case (.unleased(let number, var label, let wait), .success(let result)):
+        case (.unleased(let number, var label, let wait, let outage), .success(let result)):
             entries.state.count(.storeFailure)
             label.tags = result.tags ?? label.tags
-            share(
-                result,
-                isCurrent: flights.isCurrent(unleased: number, for: key)
-                    && !cache.replica.tags.fences.covers(label))
+            // The watch begins before the check, so that one of them sees any change.
+            let watch = KeyWatch(of: key, tags: label.tags, in: cache.replica.waits)
+            let isCurrent =
+                flights.isCurrent(unleased: number, for: key) && !cache.replica.tags.fences.covers(label)
+            if isCurrent, let outage {
+                entries.keepAsFallback(result, named: key, behind: label, outage: outage, watch)
+            }
+            share(result, isCurrent: isCurrent)
             cache.replica.waits.remove(wait)
             flights.endUnleased(number, for: key)
-        case (.unleased(let number, _, let wait), .failure(let error)):
+        case (.unleased(let number, _, let wait, _), .failure(let error)):
             cache.replica.waits.remove(wait)
             flights.endUnleased(number, for: key, error: error)
         }

@@ -1,3 +1,4 @@
+internal import GridDeterminism
 internal import GridNode
 
 /// Gets the values that the first read of a call has missed: from other callers, or by loading them.
@@ -33,7 +34,7 @@ struct LoadSearch {
     private var isQueuedForPermit = false
 
     private var entries: NamespaceEntries { loader.entries }
-    private var flights: Flights { entries.state.flights }
+    private var flights: Flights { entries.flights }
     private var permits: LoadPermits { entries.state.permits }
     private var isSingle: Bool { indices.count == 1 }
     private var open: [Int] { indices.filter { findings[$0] == nil } }
@@ -41,13 +42,14 @@ struct LoadSearch {
     init(for indices: [Int], with loader: Loader, within wait: TimedWait) {
         self.loader = loader
         self.indices = indices
-        caller = Caller(number: loader.entries.state.flights.nextNumber(), wait: wait)
+        caller = Caller(number: loader.entries.flights.nextNumber(), wait: wait)
     }
 
     /// Returns one result for each key, in their order.
     mutating func carryOut() async -> Result<[Finding], any Error> {
         let cancel = entries.options.softTimeout.map { time in
-            entries.cache.host.schedule(after: time) { [caller] in caller.noteSoftTimeout() }
+            let rest = (loader.deadline.start + time).elapsed(since: entries.cache.now)
+            return entries.cache.host.schedule(after: rest) { [caller] in caller.noteSoftTimeout() }
         }
         if isSingle { flights.focus(caller, on: loader.keys[indices[0]]) }
         flights.add(caller, for: keys(at: indices))
@@ -56,7 +58,6 @@ struct LoadSearch {
             flights.remove(caller, for: keys(at: indices))
             leavePermitQueue()
             if let watched { entries.cache.replica.waits.remove(watched.wait) }
-            for index in indices { entries.state.count(findings[index]?.event ?? .miss) }
         }
         do {
             // The caller's timeout bounds this loop.
@@ -146,16 +147,19 @@ struct LoadSearch {
         var (busy, refused): ([(index: Int, limit: Duration)], [(index: Int, error: any Error)]) = ([], [])
         for (index, reply) in zip(asked, replies) {
             switch reply {
-            case .settled(let outcome, let entry):
+            case .settled(let outcome, let isDue):
                 flights.share(outcome, for: loader.keys[index], before: number)
                 switch outcome {
                 case .success(let finding): findings[index] = finding
                 case .failure(let error): refused.append((index, error))
                 }
-                if findings[index] != nil, entries.needsRefresh(entry) { due.append(index) }
+                if findings[index] != nil, isDue { due.append(index) }
             case .busy(let limit): busy.append((index, limit))
             case .granted(let lease): run.add(lease, at: index)
             case .unreachable:
+                if entries.cache.now >= loader.deadline.end {
+                    caller.wait.interrupt(with: .loadTimedOut(after: loader.deadline.timeout))
+                }
                 if !Task.isCancelled, caller.wait.interruption == nil { run.addUnleased(at: index) }
             case .free: break
             }

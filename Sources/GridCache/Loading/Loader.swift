@@ -1,8 +1,10 @@
+private import GridCollections
 internal import GridDeterminism
 private import GridDriver
 internal import GridNode
 internal import GridReplication
 internal import GridStore
+internal import GridVersioning
 
 /// The loader closure and the keys of one call, and the requests that the call sends to the primaries of those keys.
 final class Loader: Sendable {
@@ -15,12 +17,13 @@ final class Loader: Sendable {
     /// What the primary of a key says.
     enum Reply: Sendable {
         /// The entry has a usable value, or shows a backoff.
-        case settled(Caller.Outcome, FoundEntry)
+        case settled(Caller.Outcome, isDue: Bool)
         /// Another caller loads; ask again after this time at the latest.
         case busy(for: Duration)
-        case granted(Lease)
+        case granted(HeldLease)
         /// No load is running, and the caller has not claimed the lease.
         case free
+        /// The cluster cannot answer, and this process has kept no result.
         case unreachable
     }
 
@@ -29,66 +32,120 @@ final class Loader: Sendable {
     let tags: [TagID]
     /// Whether results may come with further tags.
     let choosesTags: Bool
-    let accept: Accept
     let load: Load
+    let deadline: LoadDeadline
 
+    private let decode: Accept
+    /// The version that the caller has named.
+    private let floor: Version?
     private let isAfterShutdown: Bool
+
+    /// How often a claim that times out is sent; after a stall of this member, one timeout says little about the cluster.
+    private static let sendCount = 2
 
     private var cache: GridCache { entries.cache }
     private var options: NamespaceOptions { entries.options }
-    private var flights: Flights { entries.state.flights }
+    private var flights: Flights { entries.flights }
 
     init(
-        of entries: NamespaceEntries, keys: [[UInt8]], tags: [TagID], choosesTags: Bool,
+        after read: FirstRead, keys: [[UInt8]], tags: [TagID], choosesTags: Bool,
         accept: @escaping Accept, load: @escaping Load
     ) {
-        self.entries = entries
+        (entries, deadline, floor) = (read.entries, read.deadline, read.floor)
         self.keys = keys
         self.tags = tags
         self.choosesTags = choosesTags
-        self.accept = accept
+        decode = accept
         self.load = load
-        isAfterShutdown = entries.cache.namespaceStates.waits.isShutDown
+        isAfterShutdown = read.entries.cache.namespaceStates.waits.isShutDown
+    }
+
+    /// Decodes a result for a key; returns `nil` if the caller cannot use it, or has named a later version.
+    func accept(_ finding: Finding, _ key: [UInt8]) -> Finding? {
+        finding.basis >= floor?.timestamp ?? .zero ? decode(finding, key) : nil
     }
 
     /// Loads, or waits for, the keys with these indices, which the first read has missed.
     func findings(at indices: [Int]) async throws -> [Finding] {
-        try await withWait { wait in
+        try await withWait(spent: cache.now.elapsed(since: deadline.start)) { wait in
             let scope = LoadScope.current
             try scope?.suspend(for: wait, keys: indices.map { keys[$0] }, of: cache)
-            var search = LoadSearch(for: indices, with: self, within: wait)
-            let outcome = await search.carryOut()
+            let outcome: Result<[Finding], any Error>
+            if let softTimeout = options.softTimeout, localStaleFindings(at: indices) != nil {
+                outcome = await searchInBackground(for: indices, atMost: softTimeout)
+            } else {
+                var search = LoadSearch(for: indices, with: self, within: wait)
+                outcome = await search.carryOut()
+            }
             await scope?.resume(after: wait)
+            if case .failure = outcome { entries.state.count(.miss, times: UInt64(indices.count)) }
+            for finding in try outcome.get() { entries.state.count(finding.event) }
             return try outcome.get()
+        }
+    }
+
+    /// Lets the search go on by itself after the soft timeout, which may pass while it waits for a silent primary.
+    private func searchInBackground(for indices: [Int], atMost softTimeout: Duration) async
+        -> Result<[Finding], any Error>
+    {
+        let spent = cache.now.elapsed(since: deadline.start)
+        return await withWait(of: softTimeout, spent: spent) { soft in
+            let found = Locked<Result<[Finding], any Error>?>(nil)
+            let task = flights.run { [self] in
+                // The caller's own wait ends when it returns.
+                let outcome = await withWait(spent: spent) { wait in
+                    var search = LoadSearch(for: indices, with: self, within: wait)
+                    return await search.carryOut()
+                }
+                found.withLock { $0 = outcome }
+                soft.alarm.ring()
+            }
+            // The search's timeout bounds this loop.
+            while !Task.isCancelled {
+                if let outcome = found.withLock({ $0 }) { return outcome }
+                if case .loadTimedOut = soft.interruption, let stale = localStaleFindings(at: indices) {
+                    return .success(stale)
+                }
+                await soft.alarm.wait()
+            }
+            task.cancel()
+            return .failure(CancellationError())
         }
     }
 
     /// Reloads keys in the background, unless that is under way or no permit is free.
     func refresh(_ indices: [Int]) {
-        let due = indices.filter { flights.beginRefresh(of: keys[$0]) }
+        let due = indices.filter { !isBypassing($0) && flights.beginRefresh(of: keys[$0]) }
         guard !due.isEmpty else { return }
         guard entries.state.permits.take(limit: options.maximumConcurrentLoadCount) else {
             return flights.endRefresh(of: due.map { keys[$0] })
         }
         flights.run { [self] in
             let replies = await due.concurrentMap { [self] index in
-                await claim(index) { entry, wall in
+                await claim(index, within: CallLimit()) { entry, wall in
                     backoff(in: entry, of: index, at: wall, hasWaited: false).map { .failure($0) }
                         ?? (entries.isDueForRefresh(entry, at: wall)
                             ? nil : finding(in: entry, of: index, at: wall).map { .success($0) })
                 }
             }
-            var run = LoadRun(of: self)
+            var run = LoadRun(of: self, isRefresh: true)
             for case (let index, .granted(let lease)) in zip(due, replies) { run.add(lease, at: index) }
-            // A failure is counted, and a later read tries again.
-            _ = await withTaskExecutorPreference(cache.loadExecutor) { [run] in await run.carryOut() }
+            let outcome = await withTaskExecutorPreference(cache.loadExecutor) { [run] in await run.carryOut()
+            }
+            // A later read tries again.
+            if case .failure(let error) = outcome, error as? GridCacheError != .shutDown {
+                cache.loadEvents.refreshFailed(in: entries.state.name, error)
+            }
             flights.endRefresh(of: due.map { keys[$0] })
         }
     }
 
-    func withWait<Output>(_ body: (TimedWait) async throws -> Output) async rethrows -> Output {
+    func withWait<Output>(
+        of timeout: Duration? = nil, spent: Duration = .zero, _ body: (TimedWait) async throws -> Output
+    ) async rethrows -> Output {
         try await cache.namespaceStates.waits.withWait(
-            of: options.timeout, on: cache.host, afterShutdown: isAfterShutdown, body)
+            of: timeout ?? options.timeout, spent: spent, on: cache.host, afterShutdown: isAfterShutdown, body
+        )
     }
 
     // MARK: Asking the primary
@@ -99,10 +156,17 @@ final class Loader: Sendable {
             finding(in: entry, of: index, at: wall, hasWaited: hasWaited).map { .success($0) }
                 ?? backoff(in: entry, of: index, at: wall, hasWaited: hasWaited).map { .failure($0) }
         }
-        guard !claims else { return await claim(index, unless: outcome) }
-        guard let entry = await look(at: index) else { return .free }
-        let wall = cache.wall
-        if let outcome = outcome(of: entry, at: wall) { return .settled(outcome, entry) }
+        let limit = deadline.limit(at: cache.now)
+        guard !isBypassing(index) else { return fallback(at: index) ?? (claims ? .unreachable : .free) }
+        guard !claims else {
+            let reply = await claim(index, within: limit, unless: outcome)
+            return if case .unreachable = reply { fallback(at: index) ?? reply } else { reply }
+        }
+        guard let entry = await look(at: index, within: limit) else { return .free }
+        let (wall, seen) = (cache.wall, entries.seen(entry))
+        if let outcome = outcome(of: seen, at: wall) {
+            return .settled(outcome, isDue: entries.needsRefresh(seen))
+        }
         let rest = LeaseClaim.remainingLease(of: entry, at: wall, among: cache.replica.ownership)
         return rest.map { .busy(for: min($0, LeaseClaim.longestWait)) } ?? .free
     }
@@ -111,37 +175,72 @@ final class Loader: Sendable {
     ///
     /// It is looked up now, because a delete or an invalidation may have ended it during the load.
     func staleFinding(at index: Int) async -> Finding? {
-        guard options.staleIfError > .zero, let entry = await look(at: index) else { return nil }
-        return finding(in: entry, of: index, at: cache.wall, isFallback: true)
+        guard options.staleIfError > .zero else { return nil }
+        if let finding = localStaleFindings(at: [index])?.first { return finding }
+        let now = cache.now
+        let limit = CallLimit(deadline: max(now + cache.graceTime, deadline.end))
+        guard !isBypassing(index), let entry = await look(at: index, within: limit) else { return nil }
+        return finding(in: entries.seen(entry), of: index, at: cache.wall, isFallback: true)
     }
 
-    private func claim(_ index: Int, unless settle: (FoundEntry, WallTime) -> Caller.Outcome?) async -> Reply
-    {
+    /// The stale values of these keys, if this member's memory has them all.
+    private func localStaleFindings(at indices: [Int]) -> [Finding]? {
+        let findings = indices.compactMap { index in
+            entries.localEntry(named: keys[index]).flatMap {
+                finding(in: entries.seen($0), of: index, at: cache.wall, isFallback: true)
+            }
+        }
+        return findings.count == indices.count ? findings : nil
+    }
+
+    private func isBypassing(_ index: Int) -> Bool {
+        cache.outages.bypasses(keys[index], patience: deadline.patience, at: cache.now)
+    }
+
+    private func fallback(at index: Int) -> Reply? {
+        let finding = entries.fallbackFinding(named: keys[index]).flatMap { accept($0, keys[index]) }
+        return finding.map { .settled(.success($0), isDue: false) }
+    }
+
+    /// `settle` is given the entry as this schema version sees it.
+    private func claim(
+        _ index: Int, within limit: CallLimit, unless settle: (FoundEntry, WallTime) -> Caller.Outcome?
+    ) async -> Reply {
         var wall = cache.wall
-        let lateAt = wall + options.leaseDuration / 2
+        let (key, lateAt) = (keys[index], wall + options.leaseDuration / 2)
         var claim = LeaseClaim(
-            of: keys[index], tags: tags, staleWindow: options.staleWindow, for: options.leaseDuration,
+            of: key, tags: tags, staleWindow: options.staleWindow, for: options.leaseDuration,
             at: cache.replica, wall: wall)
-        claim.keepsToken = true
-        var (step, outcome) = (claim.begin(at: wall), Caller.Outcome?.none)
+        (claim.keepsToken, claim.floor) = (true, floor?.timestamp ?? .zero)
+        var (step, outcome, previous) = (claim.begin(at: wall), Caller.Outcome?.none, FoundEntry?.none)
         // The loop ends, because a claim gives up after a few attempts.
         while true {
             switch step {
             case .send(let update):
-                let (answer, isRepeated) = await entries.performWithRetries(.update(update, concern: .one))
+                guard let (result, isRepeated) = await send(update, of: claim, within: limit) else {
+                    return .unreachable
+                }
                 wall = cache.wall
-                step = claim.receive(answer, isRepeated: isRepeated, at: wall) { entry in
-                    outcome = settle(entry, wall)
+                if result.previous == nil, !result.isApplied { previous = nil }
+                step = claim.receive(.updated(result), isRepeated: isRepeated, at: wall) {
+                    cache.leftovers.isAbandonedClaim($0, of: key, at: wall)
+                } accepting: { entry in
+                    (previous, outcome) = (entry, settle(entries.seen(entry), wall))
                     return outcome != nil
                 }
-            case .found(let entry): return outcome.map { .settled($0, entry) } ?? .free
+            case .found(let entry):
+                return outcome.map { .settled($0, isDue: entries.needsRefresh(entries.seen(entry))) } ?? .free
             case .granted(let lease):
-                guard wall >= lateAt, !RequestUrgency.isUrgent else { return .granted(lease) }
+                guard wall >= lateAt, !RequestUrgency.isUrgent else {
+                    return .granted(HeldLease(lease, over: previous, of: entries))
+                }
                 // The claim has waited behind a backlog, so the lease might end before its first renewal. Claim it again,
                 // urgently.
                 return await RequestUrgency.$isUrgent.withValue(true) {
-                    _ = await cache.perform(.update(lease.release, concern: .one))
-                    return await self.claim(index, unless: settle)
+                    guard await send(lease.release, of: claim, within: limit) != nil else {
+                        return .unreachable
+                    }
+                    return await self.claim(index, within: limit, unless: settle)
                 }
             case .busy(let limit): return .busy(for: limit)
             case .failed: return .unreachable
@@ -149,9 +248,39 @@ final class Loader: Sendable {
         }
     }
 
-    private func look(at index: Int) async -> FoundEntry? {
-        let answer = await cache.perform(.update(LeaseClaim.look(at: keys[index]), concern: .one))
-        return if case .updated(let result) = answer { result.previous } else { nil }
+    /// Sends a step of a claim; without an answer it returns `nil`, and any lease that the claim has got is released.
+    private func send(_ update: EntryUpdate, of claim: LeaseClaim, within limit: CallLimit) async -> (
+        UpdateResult, isRepeated: Bool
+    )? {
+        guard !CallLimit.isCancelled else { return nil }
+        let start = cache.now
+        var failure = GridCacheError.unanswered
+        for count in 1...Self.sendCount {
+            do {
+                return (try await cache.decide(update, .one, within: limit), count > 1)
+            } catch {
+                failure = error
+                guard case .timedOut = error, cache.now < limit.deadline ?? .distantFuture else { break }
+            }
+        }
+        entries.note(failure, for: update.key, since: start, within: limit)
+        if failure.isCancellation || failure.isOutage, failure != .notReady {
+            cache.leftovers.add(for: update.key, lasting: options.leaseDuration, isClaim: true, at: cache) {
+                entry, _ in
+                claim.lease(shownBy: entry)?.release
+            }
+        }
+        return nil
+    }
+
+    private func look(at index: Int, within limit: CallLimit) async -> FoundEntry? {
+        let start = cache.now
+        do {
+            return try await cache.decide(LeaseClaim.look(at: keys[index]), .one, within: limit).previous
+        } catch {
+            entries.note(error, for: keys[index], since: start, within: limit)
+            return nil
+        }
     }
 
     // MARK: Judging an entry
@@ -161,17 +290,10 @@ final class Loader: Sendable {
         in entry: FoundEntry, of index: Int, at wall: WallTime, hasWaited: Bool = false,
         isFallback: Bool = false
     ) -> Finding? {
-        let event: NamespaceState.Event = hasWaited ? .miss : .hit
-        let bound = isFallback || entry.hasFailedLoad ? options.staleWindow : options.staleWhileRevalidate
-        let finding: Finding? =
-            switch entry.standing(at: wall) {
-            case .fresh: Finding(content: .bytes(entry.value), event: event)
-            case .absent: Finding(content: .absence, event: event)
-            case .wasAbsent: hasWaited ? Finding(content: .absence) : nil
-            case .stale(let age) where age < bound: Finding(content: .bytes(entry.value), event: .staleHit)
-            case .stale, .nothing: nil
-            }
-        return finding.flatMap { accept($0, keys[index]) }
+        guard let finding = entries.finding(in: entry, at: wall, hasWaited: hasWaited, isFallback: isFallback)
+        else { return nil }
+        // The write that the caller has named may be an edit, which keeps the basis.
+        return entry.version == floor ? decode(finding, keys[index]) : accept(finding, keys[index])
     }
 
     /// The error for a caller during a backoff: that of the latest load on this member, or else `loadFailed`.

@@ -2,22 +2,26 @@ internal import GridDeterminism
 internal import GridNode
 internal import GridReplication
 internal import GridStore
+private import GridVersioning
 
-// The rules for leases that depend on a namespace's options.
+// How a loader judges an entry by its namespace's options; each takes the entry as ``SchemaEntry/seen(_:by:)`` returns it.
 extension NamespaceEntries {
-    /// How often an update of a lease is sent at most.
-    private static var sendCount: Int { 5 }
-
-    /// Resends a conditional update that times out, within half of the namespace's timeout.
+    /// What an entry gives a caller; `nil` when it has to be loaded.
     ///
-    /// Otherwise members would take a busy cluster for an unreachable one: every member would load the key, and none store it.
-    func performWithRetries(_ request: CacheRequest) async -> (answer: CacheAnswer, isRepeated: Bool) {
-        let end = cache.wall + options.timeout / 2 - cache.options.writeTimeout
-        var (answer, count) = (await cache.perform(request), 1)
-        while case .failed(.timedOut) = answer, count < Self.sendCount, cache.wall < end {
-            (answer, count) = (await cache.perform(request), count + 1)
+    /// A caller that `hasWaited` for a load accepts its absence, and one that needs a fallback any value within `staleIfError`.
+    func finding(in entry: FoundEntry, at wall: WallTime, hasWaited: Bool = false, isFallback: Bool = false)
+        -> Finding?
+    {
+        let event: NamespaceState.Event = hasWaited ? .miss : .hit
+        let bound = isFallback || entry.hasFailedLoad ? options.staleWindow : options.staleWhileRevalidate
+        return switch entry.standing(at: wall) {
+        case .fresh: Finding(content: .bytes(entry.value), basis: entry.basis, event: event)
+        case .absent: Finding(content: .absence, basis: entry.basis, event: event)
+        case .wasAbsent: hasWaited ? Finding(content: .absence, basis: entry.basis) : nil
+        case .stale(let age) where age < bound:
+            Finding(content: .bytes(entry.value), basis: entry.basis, event: .staleHit)
+        case .stale, .nothing: nil
         }
-        return (answer, count > 1)
     }
 
     /// Whether an entry that is served is to be reloaded, and shows neither a load nor a backoff.
@@ -25,6 +29,14 @@ extension NamespaceEntries {
         let wall = cache.wall
         return isDueForRefresh(entry, at: wall) && !isBackingOff(entry, at: wall, hasWaited: false)
             && LeaseClaim.remainingLease(of: entry, at: wall, among: cache.replica.ownership) == nil
+    }
+
+    /// Whether an entry has a value that is to be reloaded, although it may be served.
+    func isDueForRefresh(_ entry: FoundEntry, at wall: WallTime) -> Bool {
+        guard let end = entry.expiry, entry.standing(at: wall).hasValue else { return false }
+        // A lease has replaced the version from which the lifetime counts, and shows that a reload was due.
+        guard entry.heldLease == nil else { return end - options.refreshAhead <= wall }
+        return end - refreshLead(ofLifetime: end.elapsed(since: entry.version.timestamp.wall)) <= wall
     }
 
     /// Whether the key is in a backoff; a caller that `hasWaited` for the failed loads fails even after the backoff's end.
@@ -35,24 +47,11 @@ extension NamespaceEntries {
         return hasWaited || wall < failed.retryAt && options.failureBackoff > .zero
     }
 
-    /// Stores a loaded value beside the fresh values of other schema versions; `nil` if there are none, or it cannot.
-    ///
-    /// Otherwise two versions of an app would replace each other's values during a deploy. The entry ends as soon as any of its
-    /// values would: it gets all tags, the earlier basis and the earlier expiry.
-    func sharedFill(of lease: Lease, with value: [UInt8], expiry: EntryUpdate.ExpiryChange) -> EntryUpdate? {
-        guard let held = lease.replaced, held.standing(at: cache.wall) == .fresh,
-            let heldLabel = held.parsedLabel,
-            let bytes = SchemaValues(stored: value).merged(with: SchemaValues(stored: held.value))?.bytes
-        else { return nil }
-        var shared = lease
-        shared.label.tags += heldLabel.tags.filter { !lease.label.tags.contains($0) }
-        shared.label.basis = min(lease.label.basis, heldLabel.basis)
-        guard shared.label.tags.count <= EntryLabel.maximumTagCount + 1,
-            bytes.count + shared.label.bytes.count <= cache.options.maximumValueByteCount,
-            !cache.replica.tags.fences.covers(shared.label)
-        else { return nil }
-        let end: WallTime? =
-            if case .at(let time) = expiry { min(time, held.expiry ?? time) } else { held.expiry }
-        return shared.fill(with: bytes, expiry: end.map { .at($0) } ?? .never)
+    /// A value that lives no longer, or hardly longer, than `refreshAhead` would be reloaded all the time; it gets a tenth of its lifetime.
+    private func refreshLead(ofLifetime lifetime: Duration) -> Duration {
+        var shortest = options.refreshAhead * 10 / 9
+        // The namespace's own time to live was chosen together with `refreshAhead`.
+        if case .after(let time) = expiry { shortest = min(shortest, (time + options.refreshAhead) / 2) }
+        return lifetime < shortest ? lifetime / 10 : options.refreshAhead
     }
 }

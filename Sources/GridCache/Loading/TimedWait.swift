@@ -41,8 +41,10 @@ final class TimedWaits: Sendable {
     }
 
     /// Runs `body` with a wait of `timeout`; the shutdown does not interrupt a call that began `afterShutdown`.
+    ///
+    /// The time that the call has `spent` already counts toward the timeout.
     func withWait<Output>(
-        of timeout: Duration, on host: any NodeHost, afterShutdown: Bool,
+        of timeout: Duration, spent: Duration = .zero, on host: any NodeHost, afterShutdown: Bool,
         _ body: (TimedWait) async throws -> Output
     ) async rethrows -> Output {
         let wait = TimedWait()
@@ -51,7 +53,9 @@ final class TimedWaits: Sendable {
             return state.isShutDown
         }
         if isShutDown, !afterShutdown { wait.interrupt(with: .shutDown) }
-        let cancel = host.schedule(after: timeout) { wait.interrupt(with: .loadTimedOut(after: timeout)) }
+        let cancel = host.schedule(after: max(timeout - spent, .zero)) {
+            wait.interrupt(with: .loadTimedOut(after: timeout))
+        }
         defer {
             cancel()
             state.withLock { $0.waits[ObjectIdentifier(wait)] = nil }

@@ -29,6 +29,6 @@ extension GridCache {
     package convenience init(options: Options, sink: EventHandler) throws(GridCacheError) {
         for warning in options.exposedSecretWarnings { sink.write(warning) }
         let eventLog = NodeEventLog(sink)
-        try self.init(options: options, observer: { eventLog.write($0) })
+        try self.init(options: options, log: eventLog, observer: { eventLog.write($0) })
     }
 }

@@ -28,6 +28,8 @@ extension GridCache {
         public func collect() -> [Sample] {
             totals.withLock { totals in
                 let snapshot = MemberSnapshot(of: cache)
+                // A series that has ended, such as that of a dropped namespace, is forgotten.
+                let formerTotals = exchange(&totals, with: [:])
                 return MemberMetric.all.flatMap { metric in
                     metric.samples(snapshot).compactMap { sample -> Sample? in
                         guard case .number(let text) = sample.value, let value = Double(text) else {
@@ -36,7 +38,8 @@ extension GridCache {
                         let (isCounter, series) = (
                             metric.kind == .counter, [metric.name] + sample.labels.map(\.value)
                         )
-                        let former = isCounter ? totals.updateValue(value, forKey: series) : nil
+                        let former = formerTotals[series]
+                        if isCounter { totals[series] = value }
                         return Sample(
                             label: metric.name, dimensions: sample.labels.map { ($0.name, $0.value) },
                             isCounter: isCounter, value: former.map { max(0, value - $0) } ?? value)

@@ -105,12 +105,22 @@ extension MemberMetric {
         ) {
             .count($0.cache.changeByteCount)
         },
+        MemberMetric(
+            .gauge, "gridcache_loaders_degraded",
+            "1 while loaders work without the cluster, which does not answer."
+        ) {
+            .count($0.cache.isDegraded ? 1 : 0)
+        },
         namespaceCounter(
             "gridcache_namespace_hits_total", "Reads that found a fresh value or a cached absence."
         ) { .count($0.hitCount) },
         namespaceCounter(
             "gridcache_namespace_stale_hits_total", "Reads that were served a value after its expiry."
         ) { .count($0.staleHitCount) },
+        namespaceCounter(
+            "gridcache_namespace_fallback_hits_total",
+            "Reads that were served a result which was loaded without the cluster."
+        ) { .count($0.fallbackHitCount) },
         namespaceCounter("gridcache_namespace_misses_total", "Reads that found no usable value.") {
             .count($0.missCount)
         },

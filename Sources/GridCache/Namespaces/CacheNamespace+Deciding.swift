@@ -14,6 +14,6 @@ extension CacheNamespace {
         _ key: some CacheKey, to value: Value, tags: [String] = [], expiring expiry: Expiry? = nil
     ) async throws -> EntryVersion? {
         let update = try storing(value, under: key, if: .ifAbsent, tags: tags, expiry)
-        return try await entries.cache.decide(update, entries.writeConcern).version.map(EntryVersion.init)
+        return try await entries.decide(update).version.map(EntryVersion.init)
     }
 }

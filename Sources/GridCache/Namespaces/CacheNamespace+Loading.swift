@@ -1,5 +1,7 @@
+internal import GridDeterminism
 internal import GridReplication
 internal import GridStore
+internal import GridVersioning
 
 // Reads that load what is missing.
 extension CacheNamespace {
@@ -7,12 +9,11 @@ extension CacheNamespace {
     ///
     /// A write, a delete or an invalidation during the load wins: the result is not stored, and no caller gets it that arrives
     /// afterwards. If `load` throws, its caller gets the error and a waiting one runs its loader; after three failures in a row
-    /// all callers fail until ``NamespaceOptions/failureBackoff`` is over. Cancelling a caller ends its wait and not the load. If
-    /// the cluster cannot be reached, `load` runs once in this process.
+    /// all callers fail until ``NamespaceOptions/failureBackoff`` is over. Cancelling a caller ends its wait and not the load.
     ///
     /// The member renews the load's lease until ``NamespaceOptions/timeout``, even while Swift's cooperative pool is busy. If the
-    /// primary does not answer, the member sends its request up to five times, within half of that timeout. If no owner is
-    /// reachable, or the member is already shut down, the result is not stored, and failures start no backoff.
+    /// cluster cannot answer, `load` runs once for the callers in this process, which keeps the result for
+    /// ``NamespaceOptions/fallbackTimeToLive``; failures start no backoff then.
     ///
     /// A value that does not encode is returned and not stored; the waiting callers on this member all get the same instance. A
     /// shutdown cancels the running loads. `load` may ask the cache for other keys.
@@ -113,6 +114,33 @@ extension CacheNamespace {
         return try await value(named: name(of: key), tags: tags, allowsAbsence: true, storing: options, load)
     }
 
+    /// Gets or loads a value that is not older than `version`, and whose tags and expiry depend on the value.
+    public func get(
+        _ key: some CacheKey, atLeast version: EntryVersion?, tags: [String] = [],
+        orLoad load: @escaping @Sendable () async throws -> Value,
+        storing options: @escaping @Sendable (Value) -> EntryOptions
+    ) async throws -> Value {
+        if version == nil, let value = localValue(of: key) { return value }
+        guard
+            let value = try await value(
+                named: name(of: key), atLeast: version, tags: tags, allowsAbsence: false, storing: options,
+                load)
+        else { preconditionFailure("a loader without absences gave none") }
+        return value
+    }
+
+    /// The same for a value that the origin may not have.
+    @_disfavoredOverload
+    public func get(
+        _ key: some CacheKey, atLeast version: EntryVersion?, tags: [String] = [],
+        orLoad load: @escaping @Sendable () async throws -> Value?,
+        storing options: @escaping @Sendable (Value) -> EntryOptions
+    ) async throws -> Value? {
+        if version == nil, let value = localValue(of: key) { return value }
+        return try await value(
+            named: name(of: key), atLeast: version, tags: tags, allowsAbsence: true, storing: options, load)
+    }
+
     /// Gets or loads the values of many keys, whose tags and expiry depend on each value.
     public func get<Key: CacheKey>(
         keys: [Key], tags: [String] = [],
@@ -123,7 +151,7 @@ extension CacheNamespace {
     }
 
     /// Waits for the loads that are running on this member now, including those in the background.
-    public func waitForLoads() async { for task in entries.state.flights.tasks { await task.value } }
+    public func waitForLoads() async { for task in entries.state.tasks { await task.value } }
 
     // MARK: Reading first
 
@@ -133,9 +161,12 @@ extension CacheNamespace {
         storing options: (@Sendable (Value) -> EntryOptions)? = nil,
         _ load: @escaping @Sendable () async throws -> Value?
     ) async throws -> Value? {
-        let hit = try await hit(named: name, atLeast: version)
+        let read = try firstRead(atLeast: version)
+        let hit = try await hit(named: name, by: read, allowsAbsence: allowsAbsence)
         if let hit, !hit.isDue { return hit.value }
-        let loader = try loader(of: [name], tags: tags, allowsAbsence: allowsAbsence, storing: options) { _ in
+        let loader = try loader(
+            of: [name], after: read, tags: tags, allowsAbsence: allowsAbsence, storing: options
+        ) { _ in
             [try await load()]
         }
         guard let hit else { return try value(of: try await loader.findings(at: [0])[0], named: name) }
@@ -151,11 +182,13 @@ extension CacheNamespace {
         let rest = readLocally(keys, into: &values)
         guard !rest.isEmpty else { return values }
         let names = rest.map { name(of: $0) }
-        let loader = try loader(of: names, tags: tags, allowsAbsence: true, storing: options) { indices in
+        let read = try firstRead(atLeast: nil)
+        let loader = try loader(of: names, after: read, tags: tags, allowsAbsence: true, storing: options) {
+            indices in
             let found = try await load(indices.map { rest[$0] })
             return indices.map { found[rest[$0]] }
         }
-        let hits = try await names.concurrentMap { try await hit(named: $0) }
+        let hits = try await names.concurrentMap { try await hit(named: $0, by: read, allowsAbsence: true) }
         for (key, hit) in zip(rest, hits) { values[key] = hit?.value }
         loader.refresh(hits.indices.filter { hits[$0]?.isDue == true })
         let missing = hits.indices.filter { hits[$0] == nil }
@@ -166,34 +199,34 @@ extension CacheNamespace {
         return values
     }
 
-    /// The value that a plain read finds, and whether it is due for a refresh.
-    private func hit(named name: [UInt8], atLeast version: EntryVersion? = nil) async throws(GridCacheError)
-        -> (value: Value, isDue: Bool)?
+    private func firstRead(atLeast version: EntryVersion?) throws(GridCacheError) -> FirstRead {
+        try entries.checkOptions()
+        let deadline = LoadDeadline(start: entries.cache.now, timeout: entries.options.timeout)
+        return FirstRead(entries: entries, deadline: deadline, floor: version?.core)
+    }
+
+    /// The value or the absence that `read` finds, and whether it is due for a refresh.
+    private func hit(named name: [UInt8], by read: FirstRead, allowsAbsence: Bool)
+        async throws(GridCacheError)
+        -> (value: Value?, isDue: Bool)?
     {
-        let entry: FoundEntry?
-        do {
-            entry = try await entries.entry(named: name, atLeast: version)
-        } catch {
-            if case .invalidKey = error { throw error }
-            if case .notAString = error { throw error }
-            // Any other failure of the cache counts as a miss, since the loader can still supply the value.
-            return nil
-        }
+        guard let hit = try await read.hit(named: name) else { return nil }
         // A value that does not decode is counted, and is a miss.
-        guard let entry, let value = try? decoded(entry.value, named: name) else { return nil }
-        entries.state.count(.hit)
-        return (value, entries.needsRefresh(entry))
+        let value = try? value(of: hit.finding, named: name)
+        if value == nil { guard allowsAbsence, case .absence = hit.finding.content else { return nil } }
+        entries.state.count(hit.finding.event)
+        return (value, hit.isDue)
     }
 
     // MARK: Values and bytes
 
     /// Makes the ``Loader`` of a call; `load` is given indices into `names`.
     private func loader(
-        of names: [[UInt8]], tags: [String], allowsAbsence: Bool,
+        of names: [[UInt8]], after read: FirstRead, tags: [String], allowsAbsence: Bool,
         storing options: (@Sendable (Value) -> EntryOptions)?,
         _ load: @escaping @Sendable ([Int]) async throws -> [Value?]
     ) throws(GridCacheError) -> Loader {
-        Loader(of: entries, keys: names, tags: try entries.tags(named: tags), choosesTags: options != nil) {
+        Loader(after: read, keys: names, tags: try entries.tags(named: tags), choosesTags: options != nil) {
             accept($0, named: $1, allowsAbsence: allowsAbsence)
         } load: { indices in
             try await load(indices).map { value in
@@ -209,9 +242,10 @@ extension CacheNamespace {
             guard let value = try? entries.value(of: bytes, named: name, decode: codec.decode) else {
                 return nil
             }
-            return Finding(content: finding.content, event: finding.event, decoded: Decoded(value))
+            return Finding(
+                content: finding.content, basis: finding.basis, event: finding.event, decoded: Decoded(value))
         case .absence: return allowsAbsence ? finding : nil
-        case .unstorable(let value): return value is Value ? finding : nil
+        case .unstorable(let value, _): return value is Value ? finding : nil
         }
     }
 
@@ -222,8 +256,7 @@ extension CacheNamespace {
                 content: .bytes(try codec.encode(value)),
                 tags: added.isEmpty ? nil : try entries.tags(named: tags + added), expiry: options?.expiry)
         } catch {
-            // It is counted as a store failure.
-            return LoadResult(content: .unstorable(value))
+            return LoadResult(content: .unstorable(value, error))
         }
     }
 
@@ -232,7 +265,7 @@ extension CacheNamespace {
         return switch finding.content {
         case .bytes(let bytes): try decoded(bytes, named: name)
         case .absence: nil
-        case .unstorable(let value): value as? Value
+        case .unstorable(let value, _): value as? Value
         }
     }
 }

@@ -1,3 +1,4 @@
+internal import GridDeterminism
 internal import GridNode
 internal import GridReplication
 internal import GridStore
@@ -63,7 +64,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
         _ key: some CacheKey, to value: Value, tags: [String] = [], expiring expiry: Expiry? = nil
     ) async throws -> EntryVersion {
         let update = try storing(value, under: key, if: .always, tags: tags, expiry)
-        return try await entries.cache.write(update, entries.writeConcern)
+        return try await entries.write(update)
     }
 
     /// Stores many values, several at a time; it is not atomic.
@@ -91,17 +92,9 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
         _ key: some CacheKey, tags: [String] = [], expiring expiry: Expiry? = nil,
         _ transform: (Value?) async throws -> Value?
     ) async throws -> Value? {
-        let (name, cache) = (name(of: key), entries.cache)
-        var new: Value?
-        let revision = EntryRevision(
-            cache: cache, key: name, expiry: expiry, standardExpiry: entries.expiry,
-            tags: try entries.tags(named: tags), staleWindow: entries.options.staleWindow,
-            concern: entries.writeConcern)
-        _ = try await revision.carryOut { bytes in
-            new = try await transform(bytes.flatMap { try decoded($0, named: name) })
-            return try new.map(codec.encode)
-        }
-        return new
+        let name = name(of: key)
+        let revision = entries.revision(of: name, tags: try entries.tags(named: tags), expiring: expiry)
+        return try await revise(name, by: revision, transform)
     }
 
     /// Deletes `key`, with a stale value or a remembered absence; a load that is under way is discarded.
@@ -109,20 +102,23 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     /// - Throws: ``GridCacheError``, as ``GridCache/GridCache/set(_:to:expiring:concern:)`` does.
     @discardableResult @_disfavoredOverload
     public func delete(_ key: some CacheKey) async throws(GridCacheError) -> EntryVersion {
-        try await entries.cache.delete(name(of: key), concern: entries.writeConcern)
+        try await entries.write(
+            EntryUpdate(key: entries.cache.naming.name(of: name(of: key)), value: .delete))
     }
 
     /// Deletes many keys, several at a time; it is not atomic.
     ///
     /// - Throws: the first ``GridCacheError``; any of the keys may have been deleted then.
     public func delete(keys: [some CacheKey]) async throws(GridCacheError) {
-        try await entries.cache.delete(keys.map { name(of: $0) }, concern: entries.writeConcern)
+        _ = try await keys.concurrentMap { (key) throws(GridCacheError) in try await delete(key) }
     }
 
     /// Invalidates every value that was stored through the namespace, in about one round trip however many there are.
     ///
     /// - Throws: ``GridCacheError``, as ``GridCache/GridCache/invalidate(tag:)`` does.
-    public func clear() async throws(GridCacheError) { try await entries.cache.clear(namespace: name) }
+    public func clear() async throws(GridCacheError) {
+        try await entries.cache.invalidate([entries.tag], within: entries.limit)
+    }
 
     // MARK: Steps
 
@@ -139,6 +135,31 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
         return EntryUpdate(
             key: name, condition: condition, value: try codec.encode(value), behind: label,
             expiry: entries.cache.expiryChange(expiry ?? entries.expiry, of: name, mayBeStale: true))
+    }
+
+    /// Replaces the value of this schema version, and returns the new one.
+    func revise(_ name: [UInt8], by revision: EntryRevision, _ transform: (Value?) async throws -> Value?)
+        async throws -> Value?
+    {
+        var new: Value?
+        do {
+            _ = try await revision.carryOut { stored in
+                let old = try stored.flatMap { try decoded($0, named: name) }
+                new = try await transform(old)
+                guard let stored else { return try new.map(codec.encode) }
+                guard let bytes = try new.map(codec.encode) else {
+                    // This version has nothing to delete.
+                    if old == nil { throw SchemaValues.OtherVersion() }
+                    return nil
+                }
+                let shared = SchemaValues.updating(stored, with: bytes, hadValue: old != nil)
+                let room = entries.cache.options.maximumValueByteCount - EntryLabel.maximumByteCount
+                return shared.flatMap { $0.count <= room ? $0 : nil } ?? bytes
+            }
+        } catch is SchemaValues.OtherVersion {
+            return nil
+        }
+        return new
     }
 
     /// The value, if this member's memory can answer; one that does not decode is left to the slow path, which counts it.
@@ -171,7 +192,8 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     func value(named name: [UInt8], atLeast version: EntryVersion? = nil) async throws(GridCacheError)
         -> Value?
     {
-        guard let entry = try await entries.entry(named: name, atLeast: version) else {
+        guard let entry = try await entries.entry(named: name, atLeast: version?.core, within: entries.limit)
+        else {
             entries.state.count(.miss)
             return nil
         }
@@ -185,7 +207,10 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
         do {
             return try entries.value(of: bytes, named: name, decode: codec.decode)
         } catch is SchemaValues.OtherVersion {
-            return nil
+            guard let note = SchemaValues(stored: bytes).note(.value, of: entries.schemaVersion),
+                entries.cache.wall < note.time
+            else { return nil }
+            return try decoded(SchemaValues(Array(note.value), version: note.version).bytes, named: name)
         } catch {
             entries.state.count(.decodeFailure)
             throw .undecodable(key: String(decoding: name, as: UTF8.self), reason: "\(error)")

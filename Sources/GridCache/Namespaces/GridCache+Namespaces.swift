@@ -50,6 +50,6 @@ extension GridCache {
 
     /// Invalidates every value of a namespace.
     package func clear(namespace name: String) async throws(GridCacheError) {
-        _ = try await find(.invalidate([name.withCacheBytes { TagID(namespace: $0) }]))
+        try await invalidate([name.withCacheBytes { TagID(namespace: $0) }])
     }
 }

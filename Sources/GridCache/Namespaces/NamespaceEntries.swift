@@ -4,12 +4,14 @@ internal import GridDriver
 internal import GridNode
 internal import GridReplication
 internal import GridStore
+internal import GridVersioning
 
 /// A namespace without its type: its keys, labels and expiries, and its values as bytes.
 @usableFromInline
 final class NamespaceEntries: Sendable {
     let cache: GridCache
     let state: NamespaceState
+    let flights: Flights
     let options: NamespaceOptions
     let expiry: Expiry
     let tag: TagID
@@ -33,7 +35,8 @@ final class NamespaceEntries: Sendable {
         self.cache = cache
         self.options = options
         self.expiry = expiry
-        state = cache.namespaceStates.state(of: name)
+        state = cache.namespaceStates.acquire(name)
+        flights = state.flights(of: UInt16(clamping: options.schemaVersion))
         tag = name.withCacheBytes { TagID(namespace: $0) }
         // The first colon ends the name, so that no two namespaces share a key.
         prefix =
@@ -53,7 +56,14 @@ final class NamespaceEntries: Sendable {
             sharing: options.decodedValues)
     }
 
+    deinit { cache.namespaceStates.release(state) }
+
     var writeConcern: WriteConcern { options.writeConcern ?? cache.options.writeConcern }
+
+    var schemaVersion: UInt16 { UInt16(clamping: options.schemaVersion) }
+
+    /// The limit of a request without a loader that begins now.
+    var limit: CallLimit { CallLimit(deadline: problems.isEmpty ? cache.now + options.timeout : nil) }
 
     // MARK: Names and labels
 
@@ -63,6 +73,11 @@ final class NamespaceEntries: Sendable {
         var name = prefix
         name.append(copying: key)
         return name
+    }
+
+    /// The key within the namespace, as text.
+    func key(named name: [UInt8]) -> String {
+        String(decoding: name.dropFirst(prefixByteCount), as: UTF8.self)
     }
 
     func checkOptions() throws(GridCacheError) {
@@ -118,7 +133,8 @@ final class NamespaceEntries: Sendable {
     /// The live entry under a name, from whichever member has it; a sliding expiry is renewed.
     ///
     /// It is called after ``localValue(forKey:)``, so it does not check the near cache itself; the data plane does that.
-    func entry(named name: [UInt8], atLeast version: EntryVersion?) async throws(GridCacheError)
+    func entry(named name: [UInt8], atLeast version: Version?, within limit: CallLimit)
+        async throws(GridCacheError)
         -> FoundEntry?
     {
         try checkOptions()
@@ -128,23 +144,45 @@ final class NamespaceEntries: Sendable {
         if case .found(let found) = known { entry = found }
         guard entry?.kind == nil else { throw .notAString }
         if known == nil {
-            entry = try await cache.fetch(.read(key: name, level: level.core, floor: version?.core))
+            entry = try await cache.fetch(.read(key: name, level: level.core, floor: version), within: limit)
         }
         guard options.slidesExpiry, case .after(let time) = expiry, let end = entry?.expiry,
             time - end.elapsed(since: wall) >= time / 8
         else { return entry }
         let renewal = EntryUpdate(
             key: name, condition: .ifExpiry(.earlier), value: .keep, expiry: .at(wall + time))
-        if case .updated(let result) = await cache.perform(.update(renewal, concern: .one)), result.isApplied
+        // The value does not wait long for its renewal, which goes on if it has been sent, and is otherwise left to a later read.
+        let brief = CallLimit(deadline: min(cache.now + cache.graceTime, limit.deadline ?? .distantFuture))
+        if case .updated(let result) = try? await cache.perform(
+            .update(renewal, concern: .one), within: brief), result.isApplied
         {
             entry?.expiry = wall + time
         }
         return entry
     }
 
-    /// Whether an entry has a value that is to be reloaded, although it may be served.
-    func isDueForRefresh(_ entry: FoundEntry, at wall: WallTime) -> Bool {
-        guard let expiry = entry.expiry, entry.standing(at: wall).hasValue else { return false }
-        return expiry - options.refreshAhead <= wall
+    /// The entry that this member's memory may answer with, also if it is stale or a cached absence.
+    func localEntry(named name: [UInt8]) -> FoundEntry? {
+        guard isLocalReadEnough else { return nil }
+        return replica.labelledEntry(forKey: name.span, at: Moment(instant: cache.now, wall: cache.wall))
+    }
+
+    /// An entry as the loaders of this schema version see it.
+    func seen(_ entry: FoundEntry) -> FoundEntry { SchemaEntry.seen(entry, by: schemaVersion) }
+
+    // MARK: Writing
+
+    func decide(_ update: EntryUpdate) async throws(GridCacheError) -> UpdateResult {
+        try await cache.decide(update, writeConcern, within: limit)
+    }
+
+    func write(_ update: EntryUpdate) async throws(GridCacheError) -> EntryVersion {
+        try await cache.write(update, writeConcern, within: limit)
+    }
+
+    func revision(of name: [UInt8], tags: [TagID], expiring newExpiry: Expiry?) -> EntryRevision {
+        EntryRevision(
+            cache: cache, key: name, expiry: newExpiry, standardExpiry: expiry, tags: tags,
+            staleWindow: options.staleWindow, concern: writeConcern, timeout: options.timeout)
     }
 }

@@ -10,17 +10,24 @@ public struct NamespaceOptions: Hashable, Sendable {
     /// How long a loader's `nil` is cached (negative caching); without it, only the callers that waited for that load get it.
     public var negativeTimeToLive: Duration?
     /// A value that is read less than this before its expiry is reloaded in the background.
+    ///
+    /// A value whose own lifetime is shorter than this, or at most a tenth longer, is reloaded only in the last tenth of it.
     public var refreshAhead = Duration.zero
     /// For this long after its expiry, a value is returned at once and reloaded in the background.
     public var staleWhileRevalidate = Duration.zero
     /// For this long after its expiry, a value is returned when its load fails or times out, and at once after a failure.
     public var staleIfError = Duration.zero
-    /// How long a caller waits for a value, and after how long a load is cancelled.
+    /// How long a caller waits for a value or for a request of the namespace, and after how long a load is cancelled.
     ///
-    /// A cancelled load counts as failed. If its loader still returns a value, the cache stores it unless the key has changed.
+    /// A caller with a loader gives the cluster half of it, and then loads without the cluster. A cancelled load counts as
+    /// failed. If its loader still returns a value, the cache stores it unless the key has changed.
     public var timeout = Duration.seconds(30)
     /// How long a caller waits before it takes a value within ``staleIfError``, while the load goes on; `nil` for ``timeout``.
     public var softTimeout: Duration?
+    /// For how long this process reuses a result that it has loaded while the cluster could not answer; zero for not at all.
+    ///
+    /// It bounds how long such a result hides a change that another process has made.
+    public var fallbackTimeToLive = Duration.seconds(5)
     /// How long others wait for a member that has stopped renewing its lease, before one of them takes over.
     ///
     /// A full member evicts a lease only as a last resort, and a second caller may then load the key.
@@ -41,7 +48,7 @@ public struct NamespaceOptions: Hashable, Sendable {
     public var writeConcern: WriteConcern?
     /// The version of the values' type or encoding, from 0 (default) to 65,535; raise it when those change.
     ///
-    /// A namespace reads only values of its own version. A write, a delete or an invalidation ends those of all versions.
+    /// A namespace reads only values of its own version. A `set`, a delete or an invalidation ends those of all versions.
     public var schemaVersion = 0
 
     /// Makes the default options.
@@ -75,6 +82,29 @@ public struct NamespaceOptions: Hashable, Sendable {
         self.writeConcern = writeConcern
     }
 
+    /// Makes options that differ from the defaults in what is given, also in ``fallbackTimeToLive`` and ``schemaVersion``.
+    @_disfavoredOverload
+    public init(
+        slidesExpiry: Bool = false, negativeTimeToLive: Duration? = nil,
+        refreshAhead: Duration = .zero, staleWhileRevalidate: Duration = .zero,
+        staleIfError: Duration = .zero,
+        timeout: Duration = NamespaceOptions().timeout, softTimeout: Duration? = nil,
+        fallbackTimeToLive: Duration = NamespaceOptions().fallbackTimeToLive,
+        leaseDuration: Duration = NamespaceOptions().leaseDuration,
+        failureBackoff: Duration = NamespaceOptions().failureBackoff, maximumConcurrentLoadCount: Int? = nil,
+        decodedValues: DecodedValueSharing = NamespaceOptions().decodedValues,
+        writeConcern: WriteConcern? = nil, schemaVersion: Int = 0
+    ) {
+        self.init(
+            slidesExpiry: slidesExpiry, negativeTimeToLive: negativeTimeToLive, refreshAhead: refreshAhead,
+            staleWhileRevalidate: staleWhileRevalidate, staleIfError: staleIfError, timeout: timeout,
+            softTimeout: softTimeout, leaseDuration: leaseDuration, failureBackoff: failureBackoff,
+            maximumConcurrentLoadCount: maximumConcurrentLoadCount, decodedValues: decodedValues,
+            writeConcern: writeConcern)
+        self.fallbackTimeToLive = fallbackTimeToLive
+        self.schemaVersion = schemaVersion
+    }
+
     /// After this many failed loads in a row, the callers that wait for a key fail, and its backoff begins.
     static let loadAttemptCount = 3
     private static let maximumBackoffDoublingCount = 3
@@ -96,6 +126,7 @@ public struct NamespaceOptions: Hashable, Sendable {
             ("staleWhileRevalidate", staleWhileRevalidate, .zero), ("staleIfError", staleIfError, .zero),
             ("timeout", timeout, moment), ("leaseDuration", leaseDuration, moment),
             ("softTimeout", softTimeout ?? .zero, .zero), ("failureBackoff", failureBackoff, .zero),
+            ("fallbackTimeToLive", fallbackTimeToLive, .zero),
         ]
         var problems = durations.filter { !($0.least...year).contains($0.value) }.map {
             "\($0.name) must be between \($0.least) and a year, not \($0.value)"

@@ -9,6 +9,8 @@ public struct NamespaceStatistics: Hashable, Sendable {
     public var hitCount: UInt64 = 0
     /// Reads that were given a value after its expiry.
     public var staleHitCount: UInt64 = 0
+    /// Reads that were given a result which this process had loaded while the cluster could not answer.
+    public var fallbackHitCount: UInt64 = 0
     /// All other reads; with a loader, they have loaded or waited for a load.
     public var missCount: UInt64 = 0
     /// Values that could not be decoded.
@@ -19,8 +21,8 @@ public struct NamespaceStatistics: Hashable, Sendable {
     public var loadFailureCount: UInt64 = 0
     /// Loaded values that were not stored, because a write, a delete, an invalidation or another load overtook the load.
     public var overtakenLoadCount: UInt64 = 0
-    /// Loaded values that were not stored, because they do not encode, are too large, have invalid tags, or the cluster could
-    /// not be reached.
+    /// Loaded values that were not stored, because they do not encode, are too large, have invalid tags, or the cluster did
+    /// not answer in time.
     public var storeFailureCount: UInt64 = 0
     /// The time that all loads took together.
     public var totalLoadTime = Duration.zero
@@ -30,17 +32,29 @@ public struct NamespaceStatistics: Hashable, Sendable {
 final class NamespaceState: Sendable {
     enum Event: Int {
         case hit, staleHit, miss, decodeFailure, load, loadFailure, overtakenLoad, storeFailure,
-            loadMillisecond
+            loadMillisecond, fallbackHit
     }
 
     let name: String
-    let flights = Flights()
     let permits = LoadPermits()
 
-    private let counts = InlineArray<9, Atomic<UInt64>> { _ in Atomic(0) }
+    private let flightsByVersion = Locked<[UInt16: Flights]>([:])
+    private let counts = InlineArray<10, Atomic<UInt64>> { _ in Atomic(0) }
     private let hits = StripedCounter()
 
     init(name: String) { self.name = name }
+
+    /// The tasks of all loads that are running.
+    var tasks: [Task<Void, Never>] { flightsByVersion.withLock { Array($0.values) }.flatMap(\.tasks) }
+
+    /// Callers share results and errors only within one schema version.
+    func flights(of version: UInt16) -> Flights {
+        flightsByVersion.withLock { all in
+            let flights = all[version] ?? Flights()
+            all[version] = flights
+            return flights
+        }
+    }
 
     func count(_ event: Event, times: UInt64 = 1) {
         counts[event.rawValue].wrappingAdd(times, ordering: .relaxed)
@@ -55,30 +69,11 @@ final class NamespaceState: Sendable {
         return NamespaceStatistics(
             name: name,
             hitCount: count(of: .hit) + hits.total,
-            staleHitCount: count(of: .staleHit), missCount: count(of: .miss),
+            staleHitCount: count(of: .staleHit), fallbackHitCount: count(of: .fallbackHit),
+            missCount: count(of: .miss),
             decodeFailureCount: count(of: .decodeFailure), loadCount: count(of: .load),
             loadFailureCount: count(of: .loadFailure), overtakenLoadCount: count(of: .overtakenLoad),
             storeFailureCount: count(of: .storeFailure),
             totalLoadTime: .milliseconds(count(of: .loadMillisecond)))
-    }
-}
-
-/// The namespaces that a member has used, and what their loads share.
-final class NamespaceRegistry: Sendable {
-    let graph = LoadGraph()
-    let waits = TimedWaits()
-
-    private let states = Locked<[[UInt8]: NamespaceState]>([:])
-
-    var statistics: [NamespaceStatistics] {
-        states.withLock { Array($0.values) }.map(\.statistics).sorted { $0.name < $1.name }
-    }
-
-    func state(of name: String) -> NamespaceState {
-        states.withLock { states in
-            let state = states[Array(name.utf8)] ?? NamespaceState(name: name)
-            states[Array(name.utf8)] = state
-            return state
-        }
     }
 }

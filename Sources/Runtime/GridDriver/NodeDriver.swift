@@ -74,9 +74,10 @@ package final class NodeDriver: Sendable {
         for loop in loops.loops { loop.ration = ClientRation(within: bufferBudget) }
         let byteLimit = RequestGate.byteLimit(
             memoryLimitInBytes: memoryLimit, planeCount: configuration.loopCount)
-        planes = loops.loops.map { [node = configuration.node] in
+        planes = loops.loops.map { [node = configuration.node, loopCount = configuration.loopCount] in
             let gate = RequestGate(
-                for: node.dataPlane, byteLimit: byteLimit, readsFromPrimary: node.readsFromPrimary)
+                for: node.dataPlane, byteLimit: byteLimit, readsFromPrimary: node.readsFromPrimary,
+                planeCount: loopCount)
             return PlaneDriver(on: $0, behind: gate)
         }
         upkeep = UpkeepDriver(of: replica, planes: planes)
@@ -152,16 +153,27 @@ package final class NodeDriver: Sendable {
     // MARK: Requests
 
     /// Executes a request and calls `completion`: at once for a change that needs no other node, otherwise on the next loop in turn.
+    package func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void) {
+        if let answer = changeLocally(request) { return completion(answer) }
+        submit(request, holding: RequestTicket(), completion)
+    }
+
+    /// Executes a change on the calling thread if it needs no other node; otherwise it does nothing, and returns `nil`.
+    package func changeLocally(_ request: CacheRequest) -> CacheAnswer? {
+        request.isUpdate ? performLocally(request, at: replica.wall) : nil
+    }
+
+    /// Executes a request on the next loop in turn, unless its ticket is withdrawn first, and calls `completion` there.
     ///
     /// Requests to peers carry ``TraceContext/ofTask``.
-    package func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void) {
-        if request.isUpdate, let answer = performLocally(request, at: replica.wall) {
-            return completion(answer)
-        }
+    package func submit(
+        _ request: CacheRequest, holding ticket: RequestTicket,
+        _ completion: @escaping @Sendable (CacheAnswer) -> Void
+    ) {
         let plane = nextPlane()
         let (trace, isUrgent) = (TraceContext.ofTask, RequestUrgency.isUrgent)
         let isTaken = plane.loop.submit {
-            plane.perform(request, tracedBy: trace, isUrgent: isUrgent, completion)
+            plane.perform(request, tracedBy: trace, isUrgent: isUrgent, holding: ticket, completion)
         }
         if !isTaken { completion(.failed(.shuttingDown)) }
     }
@@ -171,9 +183,17 @@ package final class NodeDriver: Sendable {
         _ clusterQuery: ClusterQuery,
         _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
     ) {
+        submit(clusterQuery, holding: RequestTicket(), completion)
+    }
+
+    /// The same; if the ticket is withdrawn first, the query does not run, and `completion` is not called.
+    package func submit(
+        _ clusterQuery: ClusterQuery, holding ticket: RequestTicket,
+        _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
+    ) {
         // The first plane keeps the notices of the node in one order, and serves them all with the same rounds.
         let plane = clusterQuery.isAnsweredByNotice ? planes[0] : nextPlane()
-        let isTaken = plane.loop.submit { plane.perform(clusterQuery, completion) }
+        let isTaken = plane.loop.submit { if ticket.send() { plane.perform(clusterQuery, completion) } }
         if !isTaken { completion(.failure(.shuttingDown)) }
     }
 

@@ -95,15 +95,16 @@ package final class PlaneDriver: @unchecked Sendable {
     /// Executes a request, and calls `completion` on this thread, at once if this node can answer by itself.
     ///
     /// `part` is the part of the value that a read needs. While too many requests are in flight to its destination, this one waits at the `RequestGate`.
-    /// It also waits while `admits` refuses the size of its value, which is zero until an owner has told it.
+    /// It also waits while `admits` refuses the size of its value, which is zero until an owner has told it. A request with a `ticket`
+    /// waits only within the bounds of a `CallBacklog`; if it is withdrawn, `completion` may never be called.
     package func perform(
         _ request: CacheRequest, part: ValuePart = .whole, tracedBy trace: TraceContext? = nil,
-        size: RequestSize = .unknown, isUrgent: Bool = false,
+        size: RequestSize = .unknown, isUrgent: Bool = false, holding ticket: RequestTicket? = nil,
         admittedBy admits: ((_ byteCount: Int) -> Bool)? = nil,
         _ completion: @escaping (CacheAnswer) -> Void
     ) {
         let call = Call(request, part: part, trace: trace, isUrgent: isUrgent, on: self, completion)
-        (call.admits, call.size) = (admits, size)
+        (call.admits, call.size, call.ticket) = (admits, size, ticket)
         begin(call)
     }
 
@@ -115,15 +116,26 @@ package final class PlaneDriver: @unchecked Sendable {
             }
             let byteCount = call.request.byteCount + call.size.byteCount
             let lane = gate.lane(for: call.request, byteCount: byteCount)
-            guard gate.isOpen(lane, at: loop.now) else {
-                return gate.wait(in: lane, isUrgent: call.isUrgent) { [self] in begin(call) }
-            }
+            guard gate.isOpen(lane, at: loop.now) else { return queue(call, in: lane) }
+            guard call.ticket?.send() ?? true else { return }
             waiter.charge = gate.charge(lane, byteCount: byteCount, at: loop.now)
         }
         begin(waiter) { plane, id, now, effects in
             plane.begin(
                 call.request, part: call.part, size: call.size, tracedBy: call.trace, named: id, at: now,
                 into: &effects)
+        }
+    }
+
+    private func queue(_ call: Call, in lane: RequestLane) {
+        guard let ticket = call.ticket else {
+            return gate.wait(in: lane, isUrgent: call.isUrgent) { [self] in begin(call) }
+        }
+        gate.wait(
+            in: lane, isUrgent: call.isUrgent, holding: ticket, byteCount: call.request.byteCount,
+            at: loop.now
+        ) { [self] failure in
+            if let failure { call.receive(.failed(failure), for: 0) } else { begin(call) }
         }
     }
 
@@ -288,6 +300,7 @@ private final class Call: AnswerReceiver {
     let isUrgent: Bool
     var admits: ((Int) -> Bool)?
     var size = RequestSize.unknown
+    var ticket: RequestTicket?
     private let plane: PlaneDriver
     private let completion: (CacheAnswer) -> Void
 

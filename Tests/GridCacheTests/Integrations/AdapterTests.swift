@@ -42,6 +42,25 @@ struct AdapterTests {
         await cache.shutdown()
     }
 
+    @Test("A load is a span under that of its caller, with its error")
+    func tracing() async throws {
+        struct Outage: Error {}
+        let cache = try await member()
+        cache.loadHook = LoadTracing()
+        let numbers = cache.namespace("n", of: Int.self)
+
+        let spans = try await withSpan("request") { request in
+            for _ in 0..<2 { _ = try await numbers.get(1) { 1 } }
+            _ = try? await numbers.get(2) { () -> Int in throw Outage() }
+            return request.children.withLock { $0 }
+        }
+
+        #expect(spans.map(\.name) == ["load n", "load n"])
+        #expect(spans.map { span in span.error.withLock { $0 is Outage } } == [false, true])
+        #expect(spans.first?.attributes == ["cache.refresh": false, "cache.degraded": false])
+        await cache.shutdown()
+    }
+
     @Test("A graceful shutdown ends the member", arguments: [false, true])
     func service(isDriver: Bool) async throws {
         let cache = try await member()

@@ -23,6 +23,20 @@ func report(_ collector: GridCache.MetricsCollector) {
 }
 // endregion: metrics
 
+// region: tracing
+struct LoadTracing: LoadHook {
+    func run<Output: Sendable>(_ load: LoadDescription, loader: @Sendable () async throws -> Output)
+        async throws -> Output
+    {
+        try await withSpan("load \(load.namespace)") { span in
+            span.attributes["cache.refresh"] = load.isRefresh
+            span.attributes["cache.degraded"] = load.isDegraded
+            return try await loader()
+        }
+    }
+}
+// endregion: tracing
+
 // region: service
 struct CacheService: Service {
     let cache: GridCache

@@ -1,7 +1,7 @@
 import Synchronization
 
 // Stand-ins for the libraries that the manual has adapters for, with the signatures of swift-log 1.14, swift-metrics 2.10,
-// swift-service-lifecycle 2.11, Vapor 4.122, and Hummingbird 2.26.
+// swift-distributed-tracing 1, swift-service-lifecycle 2.11, Vapor 4.122, and Hummingbird 2.26.
 
 // MARK: swift-log
 
@@ -121,4 +121,33 @@ protocol PersistDriver: Service {
         object: Object, ttl: Duration?
     )?
     func remove(key: String) async throws
+}
+
+// MARK: swift-distributed-tracing
+
+final class TracingSpan: Sendable {
+    @TaskLocal static var current: TracingSpan?
+
+    let name: String
+    let children = Mutex<[TracingSpan]>([])
+    let error = Mutex<(any Error)?>(nil)
+    private let values = Mutex<[String: Bool]>([:])
+
+    init(_ name: String) { self.name = name }
+
+    var attributes: [String: Bool] {
+        get { values.withLock { $0 } }
+        set { values.withLock { $0 = newValue } }
+    }
+}
+
+func withSpan<T>(_ operationName: String, _ operation: (TracingSpan) async throws -> T) async rethrows -> T {
+    let span = TracingSpan(operationName)
+    TracingSpan.current?.children.withLock { $0.append(span) }
+    do {
+        return try await TracingSpan.$current.withValue(span) { try await operation(span) }
+    } catch {
+        span.error.withLock { $0 = error }
+        throw error
+    }
 }

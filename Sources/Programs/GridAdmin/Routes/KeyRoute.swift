@@ -150,7 +150,7 @@ extension GridCacheError {
         case .outOfMemory: .insufficientStorage
         case .timedOut, .loadTimedOut: .gatewayTimeout
         case .ownersUnreachable, .stalenessUnproven, .outdated, .clockTooFarAhead, .overloaded, .notReady,
-            .shutDown, .loadFailed, .recursiveLoad, .concurrentIteration,
+            .shutDown, .loadFailed, .recursiveLoad, .concurrentIteration, .cancelled, .degraded,
             .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .needsUpgrade, .snapshotFailed:
             .serviceUnavailable
         }

@@ -1,0 +1,92 @@
+private import GridCollections
+internal import GridDeterminism
+private import GridDriver
+private import GridNode
+private import Synchronization
+
+// Starting, stopping and health.
+extension GridCache {
+    /// How often ``run()`` checks whether the member has ended.
+    private static var endCheckInterval: Duration { .milliseconds(100) }
+
+    /// Waits until the member has found its cluster, or is the first of it, and serves requests.
+    ///
+    /// If none of its ``Options/seeds`` answers within three seconds, a member bootstraps its own
+    /// cluster and keeps retrying them; the two clusters merge when they meet. To wait for others even
+    /// then, set ``Options/minimumInitialMemberCount``.
+    ///
+    /// - Throws: ``GridCacheError/notReady`` when `timeout` is over or the task is cancelled,
+    ///   ``GridCacheError/shutDown`` when the member was shut down, ``GridCacheError/cannotListen(_:)`` when its port
+    ///   was claimed but the system does not let it listen.
+    public func waitUntilReady(timeout: Duration = .seconds(30)) async throws(GridCacheError) {
+        guard await !host.waitUntilReady(within: timeout) else { return }
+        if let problem = host.listeningProblem { throw .cannotListen(problem) }
+        throw host.isStopped ? .shutDown : .notReady
+    }
+
+    /// Serves until the task is cancelled, then leaves the cluster and shuts down.
+    ///
+    /// It also returns once the member has ended: after ``shutdown(timeout:)``, or when another process has taken its name. This
+    /// suits service lifecycle libraries; with swift-service-lifecycle, use `cancelWhenGracefulShutdown`.
+    public func run() async throws {
+        await withTaskCancellationHandler {
+            // A member that leaves refuses requests before its shutdown is over.
+            while !host.isStopped, replica.acceptsRequests || isShuttingDown.load(ordering: .relaxed) {
+                do { try await Task.sleep(for: Self.endCheckInterval) } catch { break }
+            }
+        } onCancel: {
+            // At once, because the same cancellation may reach the body of a lock, which must still get its last writes through.
+            lockQueues.held.close()
+        }
+        await shutdown()
+    }
+
+    /// Tells the others that this member leaves, then ends its threads and closes its port.
+    ///
+    /// Its slots are handed off to their next owners within `timeout`. Requests are served
+    /// meanwhile; afterwards they fail with ``GridCacheError/shutDown``. Repeated calls do nothing. Snapshots can
+    /// add up to ``SnapshotOptions/shutdownTimeout``: members that shut down together save one instead of handing off.
+    ///
+    /// - Parameter timeout: the time allowed for the handoff and for notifying the others (default:
+    ///   ``Options/leaveTimeout``).
+    public func shutdown(timeout: Duration? = nil) async {
+        let isFixed = timeout != nil || options.hasFixedLeaveTimeout
+        let limit = isFixed ? .zero : min(max(options.maximumLeaveTime, .zero), .seconds(86_400))
+        let timeout = min(
+            max(timeout ?? (isFixed ? options.leaveTimeout : min(options.leaveTimeout, limit)), .zero),
+            .seconds(86_400))
+        isShuttingDown.store(true, ordering: .relaxed)
+        let releaseTime = min(timeout, options.writeTimeout)
+        await lockQueues.held.shutDown(on: host, within: releaseTime)
+        await leftovers.settle(
+            at: self, within: CallLimit(deadline: now + releaseTime, ignoresCancellation: true))
+        await host.leave(timeout: timeout, limit: limit)
+        namespaceStates.waits.shutDown()
+        host.stop()
+        eventFeed.finish()
+        subscriptions.finish()
+    }
+
+    /// Checks that the member serves requests.
+    ///
+    /// It does not depend on other members: a member that is cut off is healthy.
+    ///
+    /// - Throws: ``GridCacheError/notReady``, or ``GridCacheError/shutDown`` when the member was shut down or another
+    ///   process took its name.
+    public func healthCheck() throws(GridCacheError) {
+        guard !host.isStopped, replica.acceptsRequests else { throw .shutDown }
+        guard host.overview.isReady else { throw .notReady }
+    }
+
+    /// Checks that the member serves requests and, with `failingWhenDegraded`, that its loaders reach the cluster.
+    ///
+    /// A degraded member still serves its app, so report that state, and do not restart the app for it.
+    ///
+    /// - Throws: ``GridCacheError/degraded(silentMembers:)``, and what ``healthCheck()`` throws.
+    public func healthCheck(failingWhenDegraded: Bool) throws(GridCacheError) {
+        try healthCheck()
+        if failingWhenDegraded, let members = outages.silentMembers {
+            throw .degraded(silentMembers: members)
+        }
+    }
+}
