@@ -457,7 +457,8 @@ let testing: [Target] = [
     .testTarget(
         name: "IntegrationTests",
         dependencies: [
-            "GridCollections", "GridIdentity", "GridTestSupport", "gridcached", "gridctl", "gridsim",
+            "GridCache", "GridCollections", "GridIdentity", "GridTestSupport", "gridcached", "gridctl",
+            "gridsim",
         ],
         path: "Tests/IntegrationTests",
         swiftSettings: strict),

@@ -42,7 +42,8 @@ extension Rule {
     static let events = Rule(
         "Every event that gridcached logs is explained",
         in: .swift(
-            in: "Sources/Programs/gridcached", "Sources/Programs/GridAdmin", "Sources/Runtime/GridDriver"),
+            in: "Sources/Programs/gridcached", "Sources/Programs/GridAdmin", "Sources/Runtime/GridDriver",
+            "Sources/GridCache/Logging"),
         instead: "add it to the table of events in LogEvents.md"
     ) { file, repository in
         let page = repository["Sources/GridCache/GridCache.docc/LogEvents.md"]?.text ?? ""
