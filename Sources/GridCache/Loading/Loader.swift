@@ -1,12 +1,11 @@
 private import GridCollections
 internal import GridDeterminism
-private import GridDriver
 internal import GridNode
 internal import GridReplication
 internal import GridStore
 internal import GridVersioning
 
-/// The loader closure and the keys of one call, and the requests that the call sends to the primaries of those keys.
+/// The loader closure and the keys of one call, and what an entry means for that call.
 final class Loader: Sendable {
     /// Loads the keys with the given indices, and returns their results in that order.
     typealias Load = @Sendable ([Int]) async throws -> [LoadResult]
@@ -39,9 +38,7 @@ final class Loader: Sendable {
     /// The version that the caller has named.
     private let floor: Version?
     private let isAfterShutdown: Bool
-
-    /// How often a claim that times out is sent; after a stall of this member, one timeout says little about the cluster.
-    private static let sendCount = 2
+    private let requests: LeaseRequests
 
     private var cache: GridCache { entries.cache }
     private var options: NamespaceOptions { entries.options }
@@ -56,6 +53,7 @@ final class Loader: Sendable {
         self.tags = tags
         self.choosesTags = choosesTags
         decode = accept
+        requests = LeaseRequests(of: read.entries, tags: tags, floor: read.floor?.timestamp ?? .zero)
         self.load = load
         isAfterShutdown = read.entries.cache.namespaceStates.waits.isShutDown
     }
@@ -122,7 +120,7 @@ final class Loader: Sendable {
         }
         flights.run { [self] in
             let replies = await due.concurrentMap { [self] index in
-                await claim(index, within: CallLimit()) { entry, wall in
+                await requests.claim(keys[index], within: CallLimit()) { entry, wall in
                     backoff(in: entry, of: index, at: wall, hasWaited: false).map { .failure($0) }
                         ?? (entries.isDueForRefresh(entry, at: wall)
                             ? nil : finding(in: entry, of: index, at: wall).map { .success($0) })
@@ -159,10 +157,10 @@ final class Loader: Sendable {
         let limit = deadline.limit(at: cache.now)
         guard !isBypassing(index) else { return fallback(at: index) ?? (claims ? .unreachable : .free) }
         guard !claims else {
-            let reply = await claim(index, within: limit, unless: outcome)
+            let reply = await requests.claim(keys[index], within: limit, unless: outcome)
             return if case .unreachable = reply { fallback(at: index) ?? reply } else { reply }
         }
-        guard let entry = await look(at: index, within: limit) else { return .free }
+        guard let entry = await requests.look(at: keys[index], within: limit) else { return .free }
         let (wall, seen) = (cache.wall, entries.seen(entry))
         if let outcome = outcome(of: seen, at: wall) {
             return .settled(outcome, isDue: entries.needsRefresh(seen))
@@ -179,7 +177,9 @@ final class Loader: Sendable {
         if let finding = localStaleFindings(at: [index])?.first { return finding }
         let now = cache.now
         let limit = CallLimit(deadline: max(now + cache.graceTime, deadline.end))
-        guard !isBypassing(index), let entry = await look(at: index, within: limit) else { return nil }
+        guard !isBypassing(index), let entry = await requests.look(at: keys[index], within: limit) else {
+            return nil
+        }
         return finding(in: entries.seen(entry), of: index, at: cache.wall, isFallback: true)
     }
 
@@ -200,87 +200,6 @@ final class Loader: Sendable {
     private func fallback(at index: Int) -> Reply? {
         let finding = entries.fallbackFinding(named: keys[index]).flatMap { accept($0, keys[index]) }
         return finding.map { .settled(.success($0), isDue: false) }
-    }
-
-    /// `settle` is given the entry as this schema version sees it.
-    private func claim(
-        _ index: Int, within limit: CallLimit, unless settle: (FoundEntry, WallTime) -> Caller.Outcome?
-    ) async -> Reply {
-        var wall = cache.wall
-        let (key, lateAt) = (keys[index], wall + options.leaseDuration / 2)
-        var claim = LeaseClaim(
-            of: key, tags: tags, staleWindow: options.staleWindow, for: options.leaseDuration,
-            at: cache.replica, wall: wall)
-        (claim.keepsToken, claim.floor) = (true, floor?.timestamp ?? .zero)
-        var (step, outcome, previous) = (claim.begin(at: wall), Caller.Outcome?.none, FoundEntry?.none)
-        // The loop ends, because a claim gives up after a few attempts.
-        while true {
-            switch step {
-            case .send(let update):
-                guard let (result, isRepeated) = await send(update, of: claim, within: limit) else {
-                    return .unreachable
-                }
-                wall = cache.wall
-                if result.previous == nil, !result.isApplied { previous = nil }
-                step = claim.receive(.updated(result), isRepeated: isRepeated, at: wall) {
-                    cache.leftovers.isAbandonedClaim($0, of: key, at: wall)
-                } accepting: { entry in
-                    (previous, outcome) = (entry, settle(entries.seen(entry), wall))
-                    return outcome != nil
-                }
-            case .found(let entry):
-                return outcome.map { .settled($0, isDue: entries.needsRefresh(entries.seen(entry))) } ?? .free
-            case .granted(let lease):
-                guard wall >= lateAt, !RequestUrgency.isUrgent else {
-                    return .granted(HeldLease(lease, over: previous, of: entries))
-                }
-                // The claim has waited behind a backlog, so the lease might end before its first renewal. Claim it again,
-                // urgently.
-                return await RequestUrgency.$isUrgent.withValue(true) {
-                    guard await send(lease.release, of: claim, within: limit) != nil else {
-                        return .unreachable
-                    }
-                    return await self.claim(index, within: limit, unless: settle)
-                }
-            case .busy(let limit): return .busy(for: limit)
-            case .failed: return .unreachable
-            }
-        }
-    }
-
-    /// Sends a step of a claim; without an answer it returns `nil`, and any lease that the claim has got is released.
-    private func send(_ update: EntryUpdate, of claim: LeaseClaim, within limit: CallLimit) async -> (
-        UpdateResult, isRepeated: Bool
-    )? {
-        guard !CallLimit.isCancelled else { return nil }
-        let start = cache.now
-        var failure = GridCacheError.unanswered
-        for count in 1...Self.sendCount {
-            do {
-                return (try await cache.decide(update, .one, within: limit), count > 1)
-            } catch {
-                failure = error
-                guard case .timedOut = error, cache.now < limit.deadline ?? .distantFuture else { break }
-            }
-        }
-        entries.note(failure, for: update.key, since: start, within: limit)
-        if failure.isCancellation || failure.isOutage, failure != .notReady {
-            cache.leftovers.add(for: update.key, lasting: options.leaseDuration, isClaim: true, at: cache) {
-                entry, _ in
-                claim.lease(shownBy: entry)?.release
-            }
-        }
-        return nil
-    }
-
-    private func look(at index: Int, within limit: CallLimit) async -> FoundEntry? {
-        let start = cache.now
-        do {
-            return try await cache.decide(LeaseClaim.look(at: keys[index]), .one, within: limit).previous
-        } catch {
-            entries.note(error, for: keys[index], since: start, within: limit)
-            return nil
-        }
     }
 
     // MARK: Judging an entry
