@@ -14,18 +14,21 @@ struct LockWaiter: Sendable {
     private let entry: LockEntry
     private let timeout: Duration
     private let wait: TimedWait
-    private let limit: CallLimit
+    private let end: Instant
 
     private var cache: GridCache { entry.cache }
     private var alarm: Alarm { wait.alarm }
     private var isWaiting: Bool { timeout > .zero && !Task.isCancelled && wait.interruption == nil }
 
+    /// Even the last request has time for its answer, and a single try takes as long as its request.
+    private var limit: CallLimit {
+        CallLimit(deadline: timeout > .zero ? max(end, cache.now + cache.graceTime) : nil)
+    }
+
     /// `wait` must have been started with `timeout`.
     init(for entry: LockEntry, atMost timeout: Duration, within wait: TimedWait) {
         (self.entry, self.timeout, self.wait) = (entry, timeout, wait)
-        // Even the shortest wait has time for one claim, and a single try takes as long as its request.
-        let cache = entry.cache
-        limit = CallLimit(deadline: timeout > .zero ? cache.now + max(timeout, cache.graceTime) : nil)
+        end = entry.cache.now + timeout
     }
 
     /// Takes the lock, runs `body` and releases the lock.

@@ -72,8 +72,8 @@ struct LeaseRequests: Sendable {
     private func send(_ update: EntryUpdate, of claim: LeaseClaim, within limit: CallLimit) async -> (
         UpdateResult, isRepeated: Bool
     )? {
-        guard !CallLimit.isCancelled else { return nil }
         let start = cache.now
+        guard !CallLimit.isCancelled, start < limit.deadline ?? .distantFuture else { return nil }
         var failure = GridCacheError.unanswered
         for count in 1...Self.sendCount {
             do {

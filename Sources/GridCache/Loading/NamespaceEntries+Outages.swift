@@ -7,7 +7,8 @@ internal import GridStore
 extension NamespaceEntries {
     /// Records the failure of a loader's request that began at `start`, if it shows an outage.
     func note(_ error: GridCacheError, for name: [UInt8], since start: Instant, within limit: CallLimit) {
-        guard error.isOutage else { return }
+        // A request that had no time left says nothing about the cluster.
+        guard error.isOutage, start < limit.deadline ?? .distantFuture else { return }
         let hasFailed = limit.deadline.map { cache.now < $0 } ?? true
         cache.outages.note(name, since: start, hasFailed: hasFailed, on: cache.host)
     }
