@@ -345,8 +345,10 @@ def compressible_values(stage: Stage) -> None:
         for key in keys:
             client.expect("OK", "SET", key, b"c" * size)
         reply = client.pipeline([("MULTI",), *((name, key) for key in keys), ("EXEC",)])[-1]
-        is_refused = isinstance(reply, ErrorReply) and client.count_present(keys) == count
-        stage.report(f"a transaction of {name}: {reply!s:.100}", holds=is_refused)
+        # STRLEN moves no values, so it stays below the reply limit.
+        is_right = reply == [size] * count if name == "STRLEN" else isinstance(reply, ErrorReply)
+        is_right = is_right and client.count_present(keys) == count
+        stage.report(f"a transaction of {name}: {reply!s:.100}", holds=is_right)
         _report_peak(stage, f"a transaction of {name}", nodes, CONTAINER)
     reply = client.pipeline([("MULTI",), *(("GET", key) for key in keys), ("INCR", "runs"), ("EXEC",)])[-1]
     is_told = isinstance(reply, list) and reply[-1] == 1 and isinstance(reply[-2], bytes | ErrorReply)
