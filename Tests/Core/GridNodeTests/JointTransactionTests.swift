@@ -159,6 +159,60 @@ struct JointTransactionTests {
         #expect(results == keys.map { .number(held.contains($0) ? 42 : 1) })
     }
 
+    @Test(
+        "A transaction succeeds although its entries do not fit into their primary together",
+        arguments: [0, 1], [CrossSlotTransaction.Aim.commit, .commitHeld])
+    func entriesExceedPrimary(primary: Int, aim: CrossSlotTransaction.Aim) {
+        let cluster = makeCluster()
+        let own = (0..<400).map { bytes("large:\($0)") }.filter {
+            cluster.replicas[primary].ownership.isPrimary(of: KeySlot(of: $0.span))
+        }
+        // Each other member holds two values, and the primary has room for four of the six.
+        var requirements: [SlotTransaction.Requirement] = []
+        let value = [UInt8](repeating: 7, count: 3_500_000)
+        for other in 0..<4 where other != primary {
+            for key in own.dropFirst().filter({ cluster.replicas[other].owns(KeySlot(of: $0.span)) }).prefix(
+                2)
+            {
+                _ = cluster.begin(
+                    .update(EntryUpdate(key: key, value: .store(value)), concern: .all), at: primary)
+                cluster.wire.advance(by: .milliseconds(100))
+                let held = cluster.replicas[other].store.metadata(forKey: key.span, in: KeySlot(of: key.span))
+                requirements.append(.init(key: key, version: held?.version))
+            }
+        }
+        var transaction = CrossSlotTransaction(
+            requiring: requirements,
+            steps: [.update(EntryUpdate(key: own[0], value: .edit(.add(1)), expiry: .keep))], holder: 7,
+            concern: .one, aim: aim, joining: SlotJoining(at: cluster.replicas[0]))
+
+        #expect(requirements.count { $0.version != nil } == 6)
+        #expect(finish(&transaction, from: transaction.begin(), in: cluster) == [.number(1)])
+    }
+
+    @Test(
+        "A read of one version of a collection finds it although the primary has evicted it",
+        arguments: [0, 1])
+    func evictedCollection(primary: Int) throws {
+        let cluster = makeCluster()
+        let key = try #require(
+            keys.first { cluster.replicas[primary].ownership.isPrimary(of: KeySlot(of: $0.span)) })
+        let addition = EntryUpdate(key: key, CollectionOperation(.put, of: .set).appending(bytes("member")))
+        _ = cluster.wait(for: .update(addition, concern: .all), at: 0)
+        let (store, slot) = (cluster.replicas[primary].store, KeySlot(of: key.span))
+        let held = store.metadata(forKey: key.span, in: slot)
+        let version = try #require(held?.version)
+        cluster.evict(key, at: primary)
+        #expect(store.metadata(forKey: key.span, in: slot) == nil)
+
+        let read = EntryUpdate(
+            key: key, condition: .ifVersion(version), CollectionOperation(.count, of: .set))
+        let answer = cluster.wait(for: .update(read, concern: .one), at: 0)?.answer
+
+        guard case .updated(let result) = answer else { throw OperationFailure.notReady }
+        #expect(result.collection?.number == 1)
+    }
+
     @Test("A full primary does not ask again at the commit about keys that were absent when it locked them")
     func absentKeys() {
         let cluster = makeCluster()

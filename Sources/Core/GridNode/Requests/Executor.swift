@@ -441,6 +441,8 @@ package struct Executor: Sendable {
         _ fingerprint: KeyFingerprint, _ executionGuard: ExecutionGuard, within holding: HeldShard?
     ) throws(StoreError) -> ExecutionGuard.Obstacle? {
         let (wall, slot) = (decision.wall, fingerprint.slot)
+        // A transaction reads on the condition of a version, and would take a miss for a conflict.
+        let mayMiss = if case .ifVersion = decision.rule.condition { false } else { isRead }
         replica.collections.noteUse()
         var obstacle: ExecutionGuard.Obstacle? = .again
         let report = try CollectionEntries(of: replica.store).operate(
@@ -450,7 +452,7 @@ package struct Executor: Sendable {
             // one that it has refused.
             obstacle = executionGuard.obstacle(
                 to: isRead ? .read : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
-                lacksEntry: isRead
+                lacksEntry: mayMiss
                     ? held == nil && replica.slots.isIncomplete(slot)
                     : replica.losses.mayHide(key, heldAs: held?.version, in: slot, of: replica.store),
                 at: replica

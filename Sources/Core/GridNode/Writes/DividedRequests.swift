@@ -2,7 +2,8 @@ import GridCollections
 import GridDeterminism
 import GridReplication
 
-/// The joint parts of transactions that hold locks and cannot go to one primary any more, because it is silent or has lost a slot.
+/// The joint parts of transactions that hold locks and cannot go to one primary any more, because it is silent, has lost a slot,
+/// or cannot hold all their entries at once.
 ///
 /// Each slot's *share* then goes its own way, to a new primary or a stand-in. If the joint request got no answer, the shares carry
 /// that doubt. A share that may have been executed by the joint request stays open, and the joint request waits for its own late

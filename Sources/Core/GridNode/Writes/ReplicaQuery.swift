@@ -336,7 +336,7 @@ struct ReplicaQuery: ~Copyable {
             return begin(forwarded, because: poll.reason, source: source, isFetch: true, over: &rpc, at: now)
         }
         if case .copying(let answer) = poll.reason { return .answer(forwarded, .decided(answer)) }
-        guard !poll.isFetch else { return .retry(forwarded, after: .again) }
+        guard !poll.isFetch else { return step(afterFetch: poll, for: forwarded, isCurrent: isCurrent) }
         guard isCurrent, !isBehind || hasHeardOwners(poll) else { return .retry(forwarded, after: .again) }
         let lacksEntry = poll.queryRequests.indices.contains {
             poll.queryRequests[$0].wantsEntry && poll.queryRequests[$0].known == nil
@@ -354,6 +354,25 @@ struct ReplicaQuery: ~Copyable {
                 && ($1.newest?.entry?.metadata.isLive(at: now.wall) ?? ($0.known?.standsForLoss == false))
         }.map(\.0.key)
         return .decide(forwarded, after: findings)
+    }
+
+    /// Decides how a request starts again; the store may have no room for the fetched entries beside other large ones.
+    private func step(afterFetch poll: Poll, for forwarded: ForwardedRequest, isCurrent: Bool)
+        -> ForwardingStep
+    {
+        let hasLostEntry = zip(poll.queryRequests, poll.queryResults).contains { queryRequest, queryResults in
+            (queryRequest.known != nil || queryResults.newest?.entry != nil)
+                && replica.store.metadata(forKey: queryRequest.key.span, in: queryRequest.slot) == nil
+        }
+        if hasLostEntry {
+            // The entry node answers this refusal of a joint part with one request for each slot.
+            let isJoint =
+                forwarded.hasSeveralSlots && (!forwarded.isForUser || forwarded.jointTransaction != nil)
+            return .retry(forwarded, after: isJoint ? .notPrimary : .again)
+        }
+        // During a pause the fetch of another request could evict the entries again.
+        let hasRegained = poll.reason == .eviction && isCurrent && poll.round.missed.isEmpty
+        return hasRegained ? .route(forwarded) : .retry(forwarded, after: .again)
     }
 
     /// Whether the request depends on entries that other members may have changed while this node was paused.
