@@ -36,12 +36,14 @@ package struct JointUpdate {
     ) -> [StoreError?] {
         // Compresses before locking, so that other threads do not wait for it.
         let prepared = prepare(updates)
-        for (update, form) in zip(updates, prepared) where update.readsParts {
-            ValueExpansion(in: store).expand(update.key.span, form.0, at: now, within: holding)
+        // The loops go by index, because a copy of each update would retain and release its key and value.
+        for index in updates.indices where updates[index].readsParts {
+            let key = updates[index].key
+            ValueExpansion(in: store).expand(key.span, prepared[index].0, at: now, within: holding)
         }
         var failures: [StoreError?] = []
         var isNeeded = [Bool](repeating: false, count: store.shards.count)
-        for update in updates { isNeeded[store.shard(of: update.slot).number] = true }
+        for index in updates.indices { isNeeded[store.shard(of: updates[index].slot).number] = true }
         var lockedShards = LockedShards(count: store.shards.count)
         if let holding { lockedShards.include(holding) }
         let shards = store.shards.filter { isNeeded[$0.number] }
@@ -49,14 +51,17 @@ package struct JointUpdate {
             failures = make(
                 updates, prepared, within: locks, of: shards, at: now, hearing: report, decide: decide)
         }
-        for update in updates where holding == nil { store.trim(afterWriting: update.key.span, at: now) }
+        for index in updates.indices where holding == nil {
+            let key = updates[index].key
+            store.trim(afterWriting: key.span, at: now)
+        }
         return failures
     }
 
     private func prepare(_ updates: [PlannedUpdate]) -> [Prepared] {
         updates.map { update in
             let fingerprint = store.settings.fingerprint(of: update.key.span, in: update.slot)
-            guard update.labelUse != .operates else {
+            guard update.labelUse != .operates, !update.newValue.isEmpty else {
                 return (fingerprint, update.newValue, EntryMetadata.Encoding.raw)
             }
             let (bytes, start) = (update.newValue.span, update.labelByteCount ?? 0)
@@ -81,8 +86,10 @@ package struct JointUpdate {
         }
         let hasLabels =
             updates.count > 1
-            && zip(updates, prepared).contains { update, form in
-                update.labelUse == .stores || store.heldEntry(update.key.span, form.0)?.isLabelled == true
+            && updates.indices.contains { index in
+                let key = updates[index].key
+                return updates[index].labelUse == .stores
+                    || store.heldEntry(key.span, prepared[index].0)?.isLabelled == true
             }
         if hasLabels { store.shared.tags.freeze(during: run) } else { run() }
         return failures
@@ -96,7 +103,8 @@ package struct JointUpdate {
         var failures: [StoreError?] = Array(repeating: nil, count: updates.count)
         var saved: [SavedEntry?]?
         defer { for shard in shards { shard.directory.endJointUpdate() } }
-        for (index, update) in updates.enumerated() {
+        for index in updates.indices {
+            let update = updates[index]
             let (fingerprint, stored, encoding) = prepared[index]
             let key = update.key.span
             do throws(StoreError) {

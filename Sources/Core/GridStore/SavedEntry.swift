@@ -18,12 +18,12 @@ struct SavedEntry {
         var seen = OrderedKeyMap<Bool>()
         seen.updateValue(true, forKey: updates[first].key)
         for index in updates.indices.dropFirst(first + 1) {
-            let update = updates[index]
-            guard seen.updateValue(true, forKey: update.key) == nil, !update.isBlind,
-                let entry = store.heldEntry(update.key.span, fingerprint(index)), entry.isLive(at: now),
+            let key = updates[index].key
+            guard let entry = store.heldEntry(key.span, fingerprint(index)), entry.isLive(at: now),
+                seen.insert(true, forKey: key), !updates[index].isBlind,
                 // Copying a large value is costly, so it is saved only if the shard has had to evict.
                 entry.byteCount < Entry.largeByteCount
-                    || store.hasEvicted(near: update.slot) && !entry.isCollection
+                    || store.hasEvicted(near: updates[index].slot) && !entry.isCollection
             else { continue }
             saved[index] = SavedEntry(
                 metadata: entry.metadata, stored: [UInt8](copying: unsafe entry.storedBytes.span))

@@ -36,7 +36,7 @@ struct TransactionExecutor {
         }
         let result = try decide(transaction, isValidated: isValidated, within: nil)
         for write in (try? result.get())?.writes ?? [] {
-            let key = transaction.steps[write.step].key
+            let key = transaction.key(ofStep: write.step)
             replica.commit(write.version, ofKey: key.span, in: KeySlot(of: key.span), as: write.effect)
         }
         return result
@@ -70,7 +70,7 @@ struct TransactionExecutor {
         }
         var (isChecked, obstacle) = (false, ExecutionGuard.Obstacle?.none)
         let failures = JointUpdate(of: store, within: holding).make(
-            looks + evaluator.plannedUpdates, at: wall, hearing: { evaluator.conclude($0) },
+            evaluator.plannedUpdates(after: looks), at: wall, hearing: { evaluator.conclude($0) },
             decide: { index, held, value in
                 if !exchange(&isChecked, with: true) {
                     obstacle = executionGuard.obstacle(to: access, ofKeys: transaction.keys, at: replica)
@@ -95,12 +95,7 @@ struct TransactionExecutor {
             obstacle = executionGuard.obstacle(to: access, ofKeys: transaction.keys, at: replica)
         }
         if let obstacle { return .failure(obstacle) }
-        guard
-            let answers = evaluator.answers(
-                failures: failures.dropFirst(looks.count).map { $0.map(OperationFailure.init) })
-        else { return .success(Outcome()) }
-        let writes = evaluator.written.filter { if case .failed = answers[$0.step] { false } else { true } }
-        return .success(Outcome(answers: answers, writes: writes))
+        return .success(evaluator.outcome(failures: failures.dropFirst(looks.count)))
     }
 
     /// Whether the store has room for the whole transaction.

@@ -80,9 +80,9 @@ struct ForwardedRequestExecutor: Sendable {
             return try executeUnlessLocked(forwarded, after: findings, at: now)
         }
         guard !primaryState.hasResigned else { return .refused(.notPrimary) }
-        let (locks, keys) = (replica.locks, transaction.keys + locking.keys)
-        var outcome = Outcome.made(
-            Applied(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
+        // A commit names every key of its part.
+        let isCommit = locking.act == .commit
+        let (locks, keys) = (replica.locks, isCommit ? locking.keys : transaction.keys + locking.keys)
         let takesLocks = locking.act.takesLocks
         if takesLocks {
             // A transaction that has queued renews its lock with its next attempt. Counting from the start of its wait keeps the
@@ -100,7 +100,10 @@ struct ForwardedRequestExecutor: Sendable {
                 return refuse(locking, of: keys, at: now.instant)
             }
         }
-        if locking.act != .release { outcome = try executeUnlessLocked(forwarded, after: findings, at: now) }
+        var outcome =
+            locking.act == .release
+            ? Outcome.made(Applied(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
+            : try executeUnlessLocked(forwarded, after: findings, at: now)
         guard case .made(let applied) = outcome else { return outcome }
         // A read that has lost its locks may have seen a later transaction than the reads at the other primaries did.
         if locking.mayDecline, !transaction.isUpdate,
@@ -138,9 +141,11 @@ struct ForwardedRequestExecutor: Sendable {
             executionGuard.recovery = .init(
                 findings, earlierAttempt, at: now.wall, writeTimeout: writeTimeout)
         }
-        // The guard is checked once before the shard is locked, so that no value is compressed in vain.
-        if let obstacle = executionGuard.obstacle(
-            to: forwarded.operation.access, ofKeys: forwarded.operation.keys, at: replica)
+        // The guard is checked once before the shard is locked, so that no value is compressed in vain. A holder of locks has
+        // passed it when it took them.
+        if forwarded.operation.locking?.isOfHolder != true,
+            let obstacle = executionGuard.obstacle(
+                to: forwarded.operation.access, ofKeys: forwarded.operation.keys, at: replica)
         {
             return Outcome(obstacle)
         }
@@ -165,7 +170,7 @@ struct ForwardedRequestExecutor: Sendable {
             case .failure(let obstacle): return Outcome(obstacle)
             case .success(let outcome):
                 let writes = outcome.writes.map { made in
-                    let key = transaction.steps[made.step].key
+                    let key = transaction.key(ofStep: made.step)
                     return write(
                         of: key, in: KeySlot(of: key.span), made.version, made.delta, step: made.step)
                 }

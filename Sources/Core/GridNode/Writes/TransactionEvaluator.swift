@@ -10,6 +10,8 @@ struct TransactionEvaluator {
     typealias Write = (step: Int, version: Version, effect: ChangeEffect, delta: PriorVersion?)
 
     private let transaction: SlotTransaction
+    /// The requirements that have to be looked at; once validated, an absence cannot lapse.
+    private let requirements: [SlotTransaction.Requirement]
     private let absences: WatchedAbsences
     /// Set if the requirements were checked when the keys were locked; other primaries are committing, so this
     /// one cannot decline.
@@ -27,7 +29,7 @@ struct TransactionEvaluator {
     /// The operation on a collection that the store is carrying out.
     private var operation: (step: Int, decision: UpdateDecision)?
     /// The steps that stored a version.
-    private(set) var written: [Write] = []
+    private var written: [Write] = []
 
     init(
         _ transaction: SlotTransaction, watching absences: WatchedAbsences, validatedIn store: ShardedStore?,
@@ -36,6 +38,8 @@ struct TransactionEvaluator {
         maximumAnswerByteCount: Int
     ) {
         self.transaction = transaction
+        requirements =
+            store == nil ? transaction.requirements : transaction.requirements.filter { $0.version != nil }
         self.absences = absences
         validatedStore = store
         self.wall = wall
@@ -44,22 +48,29 @@ struct TransactionEvaluator {
         answers = Array(repeating: .missing, count: transaction.steps.count)
     }
 
-    /// What the store is asked about: first the requirements, then the steps.
-    var plannedUpdates: [PlannedUpdate] {
-        transaction.requirements.map { PlannedUpdate(key: $0.key, readsValue: false, deadline: $0.deadline) }
-            + (transaction.locking?.takesSteps == false ? [] : transaction.steps.map(\.plannedUpdate))
+    /// What the store is asked about: first the caller's `looks`, then the requirements, then the steps.
+    func plannedUpdates(after looks: [PlannedUpdate]) -> [PlannedUpdate] {
+        let steps = transaction.locking?.takesSteps == false ? [] : transaction.steps
+        var planned = looks
+        planned.reserveCapacity(looks.count + requirements.count + steps.count)
+        for requirement in requirements {
+            planned.append(
+                PlannedUpdate(key: requirement.key, readsValue: false, deadline: requirement.deadline))
+        }
+        for index in steps.indices { planned.append(steps[index].plannedUpdate) }
+        return planned
     }
 
     /// Returns the change for the planned update at `index`; the store calls this once for each, in order.
     mutating func decide(
         _ index: Int, held: EntryMetadata?, value: Span<UInt8>?, stamp: () -> Version
     ) -> EntryChange {
-        guard index >= transaction.requirements.count else {
-            check(transaction.requirements[index], held: held, isLive: value != nil)
+        guard index >= requirements.count else {
+            check(requirements[index], held: held, isLive: value != nil)
             return .none
         }
         guard !isDeclined else { return .none }
-        let number = index - transaction.requirements.count
+        let number = index - requirements.count
         // Once the answers have reached their byte limit, which they can exceed by one value, steps that return a value fail.
         guard toldByteCount < maximumAnswerByteCount || !transaction.steps[number].tellsValue else {
             answers[number] = .failed(
@@ -70,8 +81,8 @@ struct TransactionEvaluator {
             if let held, let value {
                 let part = FoundEntry(held, value, cutTo: transaction.steps[number].extent)
                 answers[number] = .found(part ?? FoundEntry(held, value, showsLabel: true))
+                toldByteCount += answers[number].valueByteCount
             }
-            toldByteCount += answers[number].valueByteCount
             return .none
         }
         if let lapse = lapsed.first(where: { $0.key == update.key }), lapse.isFlushed || update.appliesEffects
@@ -109,7 +120,7 @@ struct TransactionEvaluator {
 
     private mutating func note(_ decision: UpdateDecision, ofStep step: Int) {
         if decision.effect.isVisible, !absences.isEmpty {
-            let key = transaction.steps[step].key
+            let key = transaction.key(ofStep: step)
             absences.noteChange(ofKey: key.span, in: KeySlot(of: key.span))
         }
         if let version = decision.written {
@@ -140,15 +151,16 @@ struct TransactionEvaluator {
         } ?? true
     }
 
-    /// The answer of each step; `nil` when a requirement did not hold.
-    ///
-    /// `failures` tells for each planned update why the store could not apply it.
-    func answers(failures: [OperationFailure?]) -> [CacheAnswer]? {
-        guard !isDeclined else { return nil }
-        guard transaction.locking?.takesSteps != false else { return answers }
-        return zip(answers, failures.dropFirst(transaction.requirements.count)).map { answer, failure in
-            failure.map { .failed($0) } ?? answer
+    /// Returns the answers and the writes; `failures` tells for each planned update why the store could not apply it.
+    mutating func outcome(failures: ArraySlice<StoreError?>) -> TransactionExecutor.Outcome {
+        guard !isDeclined else { return TransactionExecutor.Outcome() }
+        for case (let step, let failure?) in failures.dropFirst(requirements.count).enumerated() {
+            answers[step] = .failed(OperationFailure(failure))
         }
+        if failures.contains(where: { $0 != nil }) {
+            written.removeAll { [answers] in if case .failed = answers[$0.step] { true } else { false } }
+        }
+        return TransactionExecutor.Outcome(answers: answers, writes: written)
     }
 }
 

@@ -146,12 +146,12 @@ package struct SlotTransaction: Hashable, Sendable {
             package var takesLocks: Bool { self == .attempt || self == .wait || self == .take }
         }
 
-        package let act: Act
         package let holder: UInt64
         /// What a commit releases; when locks are taken, a key that the commit may grow, so that a full primary refuses in time.
         package let keys: [[UInt8]]
         /// What will be read under the locks; if that is large, the primary postpones an attempt instead of taking them.
         package let previews: [Step]
+        package let act: Act
 
         package init(_ act: Act, holder: UInt64, keys: [[UInt8]] = [], previews: [Step] = []) {
             self.previews = previews
@@ -176,13 +176,16 @@ package struct SlotTransaction: Hashable, Sendable {
     /// The answer to an attempt to lock keys that another transaction has, and to reads whose locks have ended.
     package static var busyAnswer: CacheAnswer { .failed(.overloaded(pending: 1, maximum: 0)) }
 
-    package let locking: Locking?
     /// See ``init(running:on:isReadOnly:)``.
     package let script: [UInt8]?
     package let requirements: [Requirement]
     package let steps: [Step]
+    /// The keys in the order in which they are named; some may be there twice.
+    package let keys: [[UInt8]]
     /// The slots of the keys in ascending order, each once.
     package let slots: [KeySlot]
+    // The small fields come last, so that no padding makes every `CacheRequest` larger.
+    package let locking: Locking?
     /// Whether it is a part of a ``CrossSlotTransaction`` that has several slots only to save requests.
     ///
     /// While those slots have one primary that answers, the part is sent to it. Otherwise a request that ``isRepeatedBySlot``
@@ -202,7 +205,12 @@ package struct SlotTransaction: Hashable, Sendable {
         precondition(!steps.isEmpty, "a transaction without steps")
         self.requirements = requirements
         self.steps = steps
-        slots = KeySlot.all(of: requirements.map(\.key) + steps.map(\.key))
+        var keys: [[UInt8]] = []
+        keys.reserveCapacity(requirements.count + steps.count)
+        for index in requirements.indices { keys.append(requirements[index].key) }
+        for index in steps.indices { keys.append(steps[index].key) }
+        self.keys = keys
+        slots = KeySlot.all(of: keys)
     }
 
     /// Has a sidecar run `script` on `keys`, which are distinct and in one slot.
@@ -217,8 +225,8 @@ package struct SlotTransaction: Hashable, Sendable {
         self.init(steps: steps + [.read(key: keys[0])], script: script)
     }
 
-    /// The keys in the order in which they are named; some may be there twice.
-    package var keys: [[UInt8]] { requirements.map(\.key) + steps.map(\.key) }
+    /// The key of the step at `index`.
+    package func key(ofStep index: Int) -> [UInt8] { keys[requirements.count + index] }
 
     /// Whether the caller takes care of a joint request that cannot be sent; only it knows the order in which to wait for locks.
     package var isRepeatedBySlot: Bool { locking.map { $0.act.takesLocks || $0.act == .check } ?? true }

@@ -96,14 +96,18 @@ package struct TransactionParts: Sendable {
         _ requirements: [SlotTransaction.Requirement], _ stepIndices: [Int], _ heldKeys: [[UInt8]],
         joiningUpTo maximumByteCount: Int
     ) -> [Part] {
-        let keys = requirements.map(\.key) + stepIndices.map { steps[$0].key } + heldKeys
+        var keys: [[UInt8]] = []
+        keys.reserveCapacity(requirements.count + stepIndices.count + heldKeys.count)
+        for index in requirements.indices { keys.append(requirements[index].key) }
+        for index in stepIndices { keys.append(steps[index].key) }
+        keys += heldKeys
         let stepRange = requirements.count..<requirements.count + stepIndices.count
         // A transaction that needs several requests for one slot uses small ones, so that none blocks its primary for long.
         let partKeyCount =
             max(requirements.count, stepIndices.count, heldKeys.count) <= SlotTransaction.maximumStepCount
             ? SlotTransaction.maximumStepCount : SlotJoining.maximumKeyCount
         var (parts, part, byteCount, primary) = ([Part](), Part(), 0, UInt16?.none)
-        forEachSlot(of: keys) { slotPrimary, indices in
+        forEachSlot(of: keys) { slotPrimary, indices, isOneKey in
             let slotByteCount = indices.reduce(0) {
                 $0
                     + (stepRange.contains($1)
@@ -119,7 +123,7 @@ package struct TransactionParts: Sendable {
             }
             (part.isJoint, byteCount, primary) = (!part.keys.isEmpty, byteCount + slotByteCount, slotPrimary)
             for index in indices {
-                if part.keys.last != keys[index] {
+                if index == indices[0] || !isOneKey && part.keys.last != keys[index] {
                     if part.keys.count == partKeyCount { parts.finish(&part) }
                     part.keys.append(keys[index])
                 }
@@ -134,7 +138,9 @@ package struct TransactionParts: Sendable {
     }
 
     /// Calls `body` for each slot in order, with its primary and the indices of its keys, ordered by key.
-    private func forEachSlot(of keys: [[UInt8]], _ body: (_ primary: UInt16, _ indices: [Int]) -> Void) {
+    private func forEachSlot(
+        of keys: [[UInt8]], _ body: (_ primary: UInt16, _ indices: [Int], _ isOneKey: Bool) -> Void
+    ) {
         // The primary, the slot and the index in one number, which sorts several times as fast as a tuple.
         let places = keys.indices.map { index in
             let key = keys[index]
@@ -145,10 +151,9 @@ package struct TransactionParts: Sendable {
         for (position, place) in places.enumerated() {
             indices.append(Int(place & 0xFFFF_FFFF))
             guard position + 1 == places.count || places[position + 1] >> 32 != place >> 32 else { continue }
-            if indices.contains(where: { keys[$0] != keys[indices[0]] }) {
-                indices.sort { keys[$0].lexicographicallyPrecedes(keys[$1]) }
-            }
-            body(UInt16(place >> 48), indices)
+            let isOneKey = (1..<indices.count).allSatisfy { keys[indices[$0]] == keys[indices[0]] }
+            if !isOneKey { indices.sort { keys[$0].lexicographicallyPrecedes(keys[$1]) } }
+            body(UInt16(place >> 48), indices, isOneKey)
             indices.removeAll(keepingCapacity: true)
         }
     }

@@ -3,14 +3,11 @@ package import GridDeterminism
 /// A collection outside of any store, on which operations are tried.
 package struct CollectionCopy: Sendable {
     package let kind: CollectionKind
-    /// The collection in the form in which a store would keep it.
-    private var stored: [UInt8]
+    /// The collection in the form in which a store would keep it; empty until a new one is first changed.
+    private var stored: [UInt8] = []
     private var now = WallTime(milliseconds: 0)
 
-    package init(_ kind: CollectionKind) {
-        self.kind = kind
-        stored = CollectionBody(kind, base: 0, floor: 0).flatForm
-    }
+    package init(_ kind: CollectionKind) { self.kind = kind }
 
     /// `nil` unless the bytes are the flat form of such a collection; operations skip the fields that have expired by `now`.
     package init?(_ kind: CollectionKind, flat bytes: [UInt8], at now: WallTime? = nil) {
@@ -25,8 +22,9 @@ package struct CollectionCopy: Sendable {
     }
 
     package var flatForm: [UInt8] {
+        guard !stored.isEmpty else { return CollectionBody(kind, base: 0, floor: 0).flatForm }
         // Safe because the body is only read.
-        unsafe stored.withUnsafeBytes {
+        return unsafe stored.withUnsafeBytes {
             unsafe CollectionBody.stored(kind, in: UnsafeMutableRawBufferPointer(mutating: $0)).flatForm
         }
     }
@@ -39,10 +37,9 @@ package struct CollectionCopy: Sendable {
     ) {
         let (kind, now) = (kind, now.milliseconds)
         var effects: [UInt8]?
+        var flat: [UInt8]?
         var replacement: StoredCollection?
-        // Safe because nothing else uses the array while the collection is edited in it.
-        let result = unsafe stored.withUnsafeMutableBytes { bytes in
-            let body = unsafe CollectionBody.stored(kind, in: bytes)
+        func run(on body: consuming CollectionBody) -> CollectionResult {
             var editor = CollectionEditor(body, stamp: 1, notesEffects: notesEffects)
             let result = ByteView.lend(operand.span) { operand in
                 guard let run = OperationRun(operand, limit: limit, mayDiverge: mayDiverge, at: now) else {
@@ -53,11 +50,20 @@ package struct CollectionCopy: Sendable {
             guard editor.hasChanged else { return result }
             effects = editor.effects ?? []
             editor.body.forgetRemovalsIfDue(upTo: .max)
-            if !editor.body.saveInPlace(hasJournal: false) {
+            guard !editor.body.saveInPlace(hasJournal: false) else { return result }
+            if editor.body.isStoredFlat {
+                flat = editor.body.flatForm
+            } else {
                 replacement = StoredCollection(editor.body, hasJournal: false, limit: .max / 256)
             }
             return result
         }
+        // Safe because nothing else uses the array while the collection is edited in it.
+        let result =
+            unsafe stored.isEmpty
+            ? run(on: CollectionBody(kind, base: 0, floor: 0))
+            : stored.withUnsafeMutableBytes { run(on: unsafe CollectionBody.stored(kind, in: $0)) }
+        if let flat { stored = flat }
         // The body and the old bytes are freed before the new ones are copied.
         if let replacement = replacement.take() {
             stored = []

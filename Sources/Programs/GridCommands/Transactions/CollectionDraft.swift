@@ -53,7 +53,7 @@ struct CollectionDraft: Sendable {
             let (result, made) = copy?.carryOut(
                 operand, limit: limit, mayDiverge: mayDiverge, notesEffects: !isReplacement)
         else { return nil }
-        effects += made ?? []
+        if let made { if effects.isEmpty { effects = made } else { effects += made } }
         return (result, made != nil)
     }
 
@@ -67,8 +67,11 @@ struct CollectionDraft: Sendable {
 
     /// The operation that commits the draft to its key.
     var operation: CollectionOperation {
-        CollectionOperation(isReplacement ? .replace : .apply, of: kind).appending(
-            isReplacement ? copy?.flatForm ?? [] : effects)
+        let item = isReplacement ? copy?.flatForm ?? [] : effects
+        var operation = CollectionOperation(
+            isReplacement ? .replace : .apply, of: kind, reserving: item.count)
+        operation.append(item.span)
+        return operation
     }
 
     private mutating func isCopyDue(

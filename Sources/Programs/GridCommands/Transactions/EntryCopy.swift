@@ -15,13 +15,10 @@ struct EntryCopy: Sendable {
     ///
     /// A string has a `wholeByteCount` and no value until a command needs all of it.
     var current: FoundEntry?
-    var draft: CollectionDraft? {
-        get { drafts.first }
-        _modify {
-            var draft = drafts.popLast()
-            defer { if let draft = draft.take() { drafts.append(draft) } }
-            yield &draft
-        }
+    /// - Precondition: ``prepareDraft(of:key:at:)`` or ``replaceDraft(by:)`` has made one.
+    var draft: CollectionDraft {
+        _read { yield drafts[0] }
+        _modify { yield &drafts[0] }
     }
     /// Holds at most one draft, in an array because a draft is large and most copies have none.
     private var drafts: [CollectionDraft] = []
@@ -36,11 +33,13 @@ struct EntryCopy: Sendable {
 
     /// Unless it `keepsEdits`, a string that was read whole is committed whole.
     init(_ entry: FoundEntry?, ofKey key: [UInt8], keepsEdits: Bool) {
-        original = entry?.version
-        originalExpiry = entry?.expiry
-        wasLabelled = entry?.label != nil
+        guard let entry else {
+            (original, originalExpiry, wasLabelled) = (nil, nil, false)
+            return
+        }
+        (original, originalExpiry, wasLabelled) = (entry.version, entry.expiry, entry.label != nil)
         current = entry
-        guard let entry, entry.kind == nil, !wasLabelled,
+        guard entry.kind == nil, !wasLabelled,
             entry.wholeByteCount != nil || keepsEdits && entry.value.count >= StringDraft.minimumByteCount
         else { return }
         strings = [StringDraft(of: StringSource(key: key, version: entry.version, byteCount: byteCount))]
@@ -159,13 +158,18 @@ struct EntryCopy: Sendable {
 
     /// Makes sure that there is a draft of this kind; the entry must be such a collection, or absent.
     mutating func prepareDraft(of kind: CollectionKind, key: [UInt8], at now: WallTime) {
-        guard draft?.kind != kind else { return }
+        guard drafts.isEmpty || drafts[0].kind != kind else { return }
         if let current, let original {
-            draft = CollectionDraft(
-                of: CollectionSource(kind: kind, key: key, version: original, now: now), flat: current.value)
+            let source = CollectionSource(kind: kind, key: key, version: original, now: now)
+            drafts = [CollectionDraft(of: source, flat: current.value)]
         } else {
-            draft = CollectionDraft(CollectionCopy(kind), isReplacement: isChanged)
+            drafts = [CollectionDraft(CollectionCopy(kind), isReplacement: isChanged)]
         }
+    }
+
+    /// Begins an empty collection, which replaces whatever the key holds.
+    mutating func replaceDraft(by kind: CollectionKind) {
+        drafts = [CollectionDraft(CollectionCopy(kind), isReplacement: true)]
     }
 
     /// Makes the commit store the whole value if it outlives an original that expires by `time`, leaving nothing to apply changes to.
@@ -174,14 +178,14 @@ struct EntryCopy: Sendable {
         strings = []
         guard let kind = current?.kind else { return }
         prepareDraft(of: kind, key: key, at: now)
-        draft?.detach()
+        draft.detach()
     }
 
     /// Returns the update that commits this copy, or `nil` if it is unchanged.
     func change(ofKey key: [UInt8]) -> EntryUpdate? {
         guard isChanged else { return nil }
         let expiry: EntryUpdate.ExpiryChange = current?.expiry.map { .at($0) } ?? .never
-        if !drafts.isEmpty, let draft, current != nil || !draft.isReplacement {
+        if !drafts.isEmpty, current != nil || !draft.isReplacement {
             return EntryUpdate(key: key, draft.operation, expiry: expiry)
         }
         // Send the delete even if there was no original, because a loader may be loading the key.

@@ -251,9 +251,7 @@ struct OptimisticTransaction: Sendable {
         }
         let isDistributed = keys.count > 1 && !client.canDecideTogether(keys)
         if isDistributed { workspace.prepareForSeveralPrimaries() }
-        let steps =
-            failure == nil && !isOfOneKey
-            ? workspace.changes.map { SlotTransaction.Step.update($0.update) } : []
+        let steps = failure == nil && !isOfOneKey ? workspace.steps : []
         if isDistributed, !steps.isEmpty {
             script?.script.habits.needsLocks.note(by: client.facilities.lockTimer)
         }

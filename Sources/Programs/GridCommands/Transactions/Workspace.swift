@@ -83,7 +83,9 @@ struct Workspace: Sendable {
         copies =
             answers.count == 1
             ? [EntryCopy(answers[0].entry, ofKey: keys[0], keepsEdits: keepsEdits)]
-            : zip(keys, answers).map { EntryCopy($1.entry, ofKey: $0, keepsEdits: keepsEdits) }
+            : (0..<min(keys.count, answers.count)).map {
+                EntryCopy(answers[$0].entry, ofKey: keys[$0], keepsEdits: keepsEdits)
+            }
         guessCount = 64 + 8 * (keys.count + findings.count)
         if keys.count > 8 { for index in keys.indices { indices.updateValue(index, forKey: keys[index]) } }
     }
@@ -213,7 +215,7 @@ struct Workspace: Sendable {
         let (answer, index) = (read(key), index(of: key))
         guard var entry = answer?.entry, let kind = entry.kind else { return answer }
         copies[index].prepareDraft(of: kind, key: key, at: now)
-        guard let flat = copies[index].draft?.flatForm(knowing: &findings) else { return nil }
+        guard let flat = copies[index].draft.flatForm(knowing: &findings) else { return nil }
         entry.value = flat
         return .found(entry)
     }
@@ -289,14 +291,16 @@ struct Workspace: Sendable {
     private mutating func operate(
         _ head: OperationHead, _ operand: [UInt8], _ change: CollectionChange, at index: Int
     ) -> CollectionReport? {
-        if head.code == .replace {
-            copies[index].draft = CollectionDraft(CollectionCopy(head.kind), isReplacement: true)
+        // A run on a guessed entry is never committed, so it need not record effects.
+        let isGuessedAbsent = index >= keys.count - missingKeys.count && copies[index].current == nil
+        if head.code == .replace || isGuessedAbsent {
+            copies[index].replaceDraft(by: head.kind)
         } else {
             copies[index].prepareDraft(of: head.kind, key: keys[index], at: now)
         }
         let limit = maximumValueByteCount
         guard
-            let (result, hasChanged) = copies[index].draft?.carryOut(
+            let (result, hasChanged) = copies[index].draft.carryOut(
                 operand, limit: limit, mayDiverge: mayDiverge, knowing: &findings)
         else { return nil }
         let growth = max(0, result.itemCount - longestItemCount)
@@ -350,6 +354,11 @@ struct Workspace: Sendable {
         }
     }
 
+    /// The ``changes`` as the steps of a transaction.
+    var steps: [SlotTransaction.Step] {
+        keys.indices.compactMap { copies[$0].change(ofKey: keys[$0]).map(SlotTransaction.Step.update) }
+    }
+
     /// The current entries of those of `names` that were fetched; the version of a changed one is only a placeholder.
     func entries(of names: Set<[UInt8]>) -> [(name: [UInt8], entry: FoundEntry?)] {
         zip(keys, copies).filter { names.contains($0.0) }.map { ($0, $1.current) }
@@ -358,9 +367,11 @@ struct Workspace: Sendable {
     /// Returns the versions that must be unchanged for the ``changes`` to commit: those of the watched keys and of the keys that were read.
     func requirements(watching watched: [SlotTransaction.Requirement]) -> [SlotTransaction.Requirement] {
         let watchedKeys = Set(watched.map(\.key))
-        return watched
-            + zip(keys, copies).filter { $1.isRead && !watchedKeys.contains($0) }.map {
-                SlotTransaction.Requirement(key: $0, version: $1.original)
-            }
+        var requirements = watched
+        for index in copies.indices where copies[index].isRead && !watchedKeys.contains(keys[index]) {
+            requirements.append(
+                SlotTransaction.Requirement(key: keys[index], version: copies[index].original))
+        }
+        return requirements
     }
 }

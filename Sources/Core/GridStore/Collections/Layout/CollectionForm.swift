@@ -180,9 +180,12 @@ extension CollectionBody {
         return true
     }
 
+    /// Whether its stored form is the flat one.
+    var isStoredFlat: Bool { header.elements.byteCount <= RecordRun.pageByteCount }
+
     /// The bytes of a ``StoredCollection``.
     mutating func storedForm(hasJournal: Bool, limit: Int) -> ImageMemory {
-        guard header.elements.byteCount > RecordRun.pageByteCount else {
+        guard !isStoredFlat else {
             var flat = ImageMemory(capacity: flatByteCount)
             writeFlatForm(to: flat)
             flat.end = flat.capacity
