@@ -1,8 +1,10 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
 import GridPlacement
 import GridReplication
+import GridStore
 import GridVersioning
 import GridWire
 import Testing
@@ -63,7 +65,9 @@ struct DepartureTests {
         func steps(until end: Duration) -> [Departure.Step] {
             var steps: [Departure.Step] = []
             while now < .zero + end {
-                if let step = departure.nextStep(sendingThrough: [outbox], at: now), step != .giveNotice {
+                if let step = departure.nextStep(sendingThrough: [outbox], after: DirectWrites(), at: now),
+                    step != .giveNotice
+                {
                     steps.append(step)
                 }
                 now = now + .milliseconds(5)
@@ -83,6 +87,46 @@ struct DepartureTests {
         #expect(steps(until: .milliseconds(7_510)) == [.announce(unfinished: [unfinished])])
     }
 
+    @Test("A node does not announce its departure while a write has yet to reach the outboxes")
+    func writeInProgress() {
+        let cluster = NodeCluster(2)
+        cluster.startAll()
+        let write = cluster.replicas[1].directWrites.begin()
+        cluster.wire.run(1) { $0.leave(handingOffFor: .seconds(10), at: $1, into: &$2) }
+        for _ in 0..<10 {
+            cluster.wire.advance(by: .milliseconds(100))
+            cluster.drainOutboxes()
+        }
+        #expect(cluster.replicas[1].primaryState.hasResigned)
+        #expect(cluster.memberNames(0) == ["node-0", "node-1"])
+
+        cluster.replicas[1].directWrites.end(write)
+        cluster.wire.advance(by: .milliseconds(100))
+
+        #expect(cluster.memberNames(0) == ["node-0"])
+    }
+
+    @Test("A leaving node knows of the writes in progress on its callers' threads", arguments: [false, true])
+    func writeOfCaller(isConditional: Bool) throws {
+        let cluster = PlaneCluster()
+        let (replica, key) = (cluster.replicas[0], cluster.key(ownedBy: [0, 1]))
+        let (writes, wall) = (replica.directWrites, cluster.wire.moment(of: 0).wall)
+        let wasKnown = Locked(false)
+        replica.observeEntries { _, _, _ in wasKnown.withLock { $0 = !writes.haveEnded(since: writes.moment) }
+        }
+        replica.slots.advance(by: .beginLeaving)
+
+        if isConditional {
+            var woken: [Outbox] = []
+            _ = Executor(replica).answer(incrementing(key), at: wall, waking: &woken)
+        } else {
+            _ = try replica.write(bytes("1"), forKey: key, .one, at: wall)
+        }
+
+        #expect(wasKnown.withLock { $0 })
+        #expect(writes.haveEnded(since: writes.moment))
+    }
+
     @Test(
         "A handoff that gets on has time up to the limit, and one that stalls only its timeout",
         arguments: [(30, 100, 37), (90, 60, 59), (30, 0, 7)])
@@ -96,7 +140,9 @@ struct DepartureTests {
                 outbox.finishComparison(
                     of: KeySlot(index: UInt16(second)), isHandoff: true, lacking: .nothing)
             }
-            while let step = departure.nextStep(sendingThrough: [outbox], at: .zero + .seconds(second)) {
+            while let step = departure.nextStep(
+                sendingThrough: [outbox], after: DirectWrites(), at: .zero + .seconds(second))
+            {
                 if step == .resign { return true }
             }
             return false

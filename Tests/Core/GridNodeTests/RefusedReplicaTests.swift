@@ -131,7 +131,9 @@ struct RefusedReplicaTests {
         offer(.doubt)
         #expect(UnfinishedHandoff(outbox)?.refusedSlotCount == 1)
         var departure = Departure(at: .zero, timeout: .zero)
-        let steps = (0..<4).map { _ in departure.nextStep(sendingThrough: [outbox], at: .zero) }
+        let steps = (0..<4).map { _ in
+            departure.nextStep(sendingThrough: [outbox], after: DirectWrites(), at: .zero)
+        }
         #expect(steps[3] == .announce(unfinished: [try #require(UnfinishedHandoff(outbox))]))
 
         limit(to: nil)

@@ -48,6 +48,8 @@ struct Departure: Sendable {
     private var looksAt: Instant
     private var noticeDueAt = Instant.zero
     private var phase: Phase
+    /// The ``GridReplication/DirectWrites/moment`` after the resignation.
+    private var lastWrites: UInt64?
     /// What the outboxes have to deliver in this phase; what comes later does not count, or steady load would keep the node.
     private var marks: [(outbox: Outbox, mark: UInt64)]?
 
@@ -84,7 +86,8 @@ struct Departure: Sendable {
     /// `answeredBy`: until when overdue requests of users may still be under way. `closeLocks` is called when only locks keep the
     /// node from resigning, and tells whether they are all released.
     mutating func nextStep(
-        sendingThrough outboxes: [Outbox], answeredBy: Instant = .zero, at now: Instant,
+        sendingThrough outboxes: [Outbox], after writes: DirectWrites, answeredBy: Instant = .zero,
+        at now: Instant,
         closeLocks: () -> Bool = { true }
     )
         -> Step?
@@ -115,9 +118,13 @@ struct Departure: Sendable {
             phase = .resigned(since: now)
             return .resign
         case .resigned(let since):
-            guard !mayWait || since + Self.resignationTime <= now else { return nil }
+            // A thread may have been suspended between storing a write and queuing it, and will still acknowledge it.
+            let moment = lastWrites ?? writes.moment
+            lastWrites = moment
+            let isQueued = writes.haveEnded(since: moment)
+            guard !mayWait || isQueued && since + Self.resignationTime <= now else { return nil }
             (phase, marks) = (.delivering, nil)
-            return nextStep(sendingThrough: outboxes, at: now)
+            return nextStep(sendingThrough: outboxes, after: writes, at: now)
         case .delivering:
             let rest = undelivered(of: outboxes)
             // Writes to its slots wait meanwhile, so an overdue handoff is not waited for.

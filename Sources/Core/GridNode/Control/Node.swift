@@ -213,7 +213,8 @@ package struct Node: ~Copyable, LinkOwner {
     /// Takes the next step of leaving, if it is time for one.
     private mutating func continueDeparture(at now: Moment, into effects: inout NodeEffects) {
         while let step = departure?.nextStep(
-            sendingThrough: placer.outboxes, answeredBy: replica.recentWrites.overdueUntil, at: now.instant,
+            sendingThrough: placer.outboxes, after: replica.directWrites,
+            answeredBy: replica.recentWrites.overdueUntil, at: now.instant,
             closeLocks: { [replica] in replica.locks.close(at: now.instant) })
         {
             switch step {

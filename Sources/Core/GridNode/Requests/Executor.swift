@@ -151,6 +151,8 @@ package struct Executor: Sendable {
         guard !concern.demandsOwners, replica.servesUsers,
             admits(key, in: slot, isOrdered: isOrdered, isWrite: true, replica, at: wall)
         else { return nil }
+        let directWrite = beginWrite(ifLeaving: replica)
+        defer { if let directWrite { replica.directWrites.end(directWrite) } }
         @inline(__always)
         func store(_ stamp: ShardedStore.Stamping) throws(OperationFailure) -> Version? {
             try Self.store(
@@ -182,6 +184,12 @@ package struct Executor: Sendable {
         } catch {
             throw OperationFailure(error)
         }
+    }
+
+    /// Counts a write among the direct writes if the node is leaving, so that its ``Departure`` waits for the write.
+    @inline(__always)
+    private static func beginWrite(ifLeaving replica: Replica) -> UInt64? {
+        _slowPath(replica.isLeaving) ? replica.directWrites.begin() : nil
     }
 
     /// Whether the primary has to stamp a blind write of this concern.
@@ -292,6 +300,8 @@ package struct Executor: Sendable {
                 ? replica.collections.isOpen
                 : !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key)
         else { return false }
+        let directWrite = Self.beginWrite(ifLeaving: replica)
+        defer { if let directWrite { replica.directWrites.end(directWrite) } }
         if case .some(let expiry) = decision.expiryOfBlindStore {
             let version = try Self.store(
                 operand, forKey: key, fingerprint, expiry: expiry, in: replica, at: decision.wall
