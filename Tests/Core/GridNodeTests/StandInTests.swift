@@ -164,6 +164,35 @@ struct StandInTests {
         #expect(cluster.held(key, at: 0) == "3")
     }
 
+    @Test("No owner stands in for a primary that has left, while the placement without it is being computed")
+    func departedPrimary() {
+        cluster.wire.stations[0].isDeaf = true
+        cluster.wait(for: incrementing(key), at: 1)
+        cluster.replicas[1].completeness.noteLeavers([identity(0).node])
+        cluster.replicas[1].isPlacementDue = true
+
+        let operation = cluster.begin(incrementing(key), at: 1)
+        cluster.wire.advance(by: .milliseconds(450))
+        #expect(cluster.answer(to: operation, at: 1) == nil)
+
+        cluster.wire.advance(by: .milliseconds(100))
+        #expect(cluster.answer(to: operation, at: 1) == applied)
+    }
+
+    @Test("A change is not sent again to a primary that has left, and may exit at any moment")
+    func exitingPrimary() {
+        cluster.replicas[0].resign()
+        cluster.replicas[1].completeness.noteLeavers([identity(0).node])
+        cluster.replicas[1].isPlacementDue = true
+        _ = cluster.begin(incrementing(key), at: 1)
+        cluster.wire.advance(by: .milliseconds(50))
+        cluster.wire.stations[0].isDeaf = true
+
+        cluster.wire.advance(by: .milliseconds(100))
+
+        #expect(cluster.wire.stations[1].machine.rpc.pendingCount == 0)
+    }
+
     @Test("With a single copy the write waits for the primary until its time is over")
     func singleCopy() {
         let cluster = PlaneCluster(replicaCount: 1)

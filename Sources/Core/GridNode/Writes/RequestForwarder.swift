@@ -147,9 +147,10 @@ struct RequestForwarder: ~Copyable {
         }
         choice = choice ?? route.choose(avoiding: forwarded.history.cutOff.take(), over: rpc, at: now)
         if choice == nil, forwarded.operation.isPlainRead { return .answer(forwarded, .notPrimary) }
-        // If the primary has just announced its departure, wait for the new placement instead of using a stand-in.
-        let isEarly = now.instant < forwarded.beganAt + configuration.probeDelay
-        if choice?.skipped.isEmpty != true, isEarly, replica.isPlacementDue {
+        if replica.isPlacementDue,
+            awaitsPlacement(
+                forwarded, isPrimarySkipped: choice?.skipped.isEmpty != true, in: ownership, at: now)
+        {
             return pause(forwarded, at: now)
         }
         guard let choice = choice ?? route.lastResort(over: rpc, at: now) else {
@@ -186,6 +187,20 @@ struct RequestForwarder: ~Copyable {
             return pause(forwarded, at: now)
         }
         return send(forwarded, choice, route, over: &rpc, at: now)
+    }
+
+    /// Whether a request waits for the placement that is due, because the primary has announced its departure or may have.
+    ///
+    /// A stand-in would execute changes beside the next primary, which may have that placement already. An attempt at the primary
+    /// would have an unknown outcome if that exits meanwhile.
+    private func awaitsPlacement(
+        _ forwarded: borrowing ForwardedRequest, isPrimarySkipped: Bool, in ownership: Ownership,
+        at now: Moment
+    ) -> Bool {
+        guard !forwarded.operation.isPlainRead, let primary = ownership.primaryOrigin(of: forwarded.slot),
+            replica.completeness.hasLeft(primary)
+        else { return isPrimarySkipped && now.instant < forwarded.beganAt + configuration.probeDelay }
+        return now.instant + configuration.writeTimeout / 2 < forwarded.endsAt
     }
 
     /// Probes all members of a route: they may be behind the same partition, and there is no time to wait for each in turn.
