@@ -48,6 +48,31 @@ struct TakeoverTests {
         #expect(cluster.answer(to: operation, at: 3) == applied)
     }
 
+    @Test(
+        "A primary that another thread deposes in the middle of a request does not stand in for the new one")
+    func deposedMeanwhile() async {
+        for number in 0..<3 { cluster.place(number, on: 4) }
+        let (replica, slot) = (cluster.replicas[0], KeySlot(of: key.span))
+        cluster.settle(3)
+        let (current, smaller) = (replica.ownership, makeOwnership(local: 0, count: 3).table)
+        let ownerships = (0..<200).map { number in
+            let (table, count) = number % 2 == 0 ? (smaller, 3) : (current.table, 4)
+            return Ownership(
+                table: table, localIndex: 0, addresses: Array(current.addresses.prefix(count)),
+                outboxes: Array(current.outboxes.prefix(count)))
+        }
+
+        await withTaskGroup { group in
+            group.addTask { for ownership in ownerships { replica.publish(ownership) } }
+            for _ in 0..<20_000 where replica.ownership !== ownerships.last {
+                _ = cluster.begin(incrementing(key), at: 0)
+            }
+        }
+
+        // A stand-in tells the primary, which then doubts the slot.
+        #expect(cluster.replicas[3].primaryState.confirmed.contains(slot))
+    }
+
     @Test("A key is listed that only the former owner holds, because the one that stays has evicted it")
     func listing() throws {
         cluster.wire.advance(by: .milliseconds(200))

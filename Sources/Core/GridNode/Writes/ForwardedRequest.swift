@@ -196,13 +196,15 @@ enum ForwardedAnswer: Hashable, Sendable {
 /// What happens next to a forwarded request; the components of a ``WriteCoordinator`` return it to pass the request on.
 enum ForwardingStep: Sendable {
     /// Find the member that executes the request; `rival` is a member that has just claimed to be the primary.
-    case route(ForwardedRequest, rival: UInt16? = nil)
+    case route(ForwardedRequest, rival: NodeID? = nil)
     /// Send each slot of a joint transaction its own way.
     case divide(ForwardedRequest)
     /// All shares of a divided request have their answers, and those are visible at this node.
     case join(ForwardedRequest, CacheAnswer)
     /// Execute the request here, with the findings of a replica query if there was one.
-    case decide(ForwardedRequest, after: ReplicaQuery.Findings? = nil)
+    ///
+    /// The ownership is the one that has routed the request here. Under a later one, a deposed primary would pass for a stand-in.
+    case decide(ForwardedRequest, under: Ownership, after: ReplicaQuery.Findings? = nil)
     /// Fetch the new entries from the member that has executed the request, then answer.
     case fetchCopies(ForwardedRequest, CacheAnswer, from: NodeID)
     /// This node has executed the request: answer, after the delay that ``BackPressure`` demands.

@@ -83,7 +83,8 @@ struct ReplicaQuery: ~Copyable {
 
     /// Begins a replica query; if there is a `source`, only that member is asked.
     mutating func begin(
-        _ forwarded: ForwardedRequest, because reason: Reason, source: NodeID? = nil, isFetch: Bool = false,
+        _ forwarded: ForwardedRequest, because reason: Reason, under ownership: Ownership,
+        source: NodeID? = nil, isFetch: Bool = false,
         over rpc: inout PeerRPC, at now: Moment
     ) -> ForwardingStep? {
         if case .copying(let answer) = reason, let source, !isFetch,
@@ -105,7 +106,6 @@ struct ReplicaQuery: ~Copyable {
             postponed.add(step, at: now.instant + Self.pause * 4)
             return nil
         }
-        let ownership = replica.ownership
         let stamp = replica.clock.stamp(at: now.wall)
         let queryRequests = queryRequests(for: forwarded, reason, isBrief: !isFetch)
         let screening =
@@ -320,7 +320,7 @@ struct ReplicaQuery: ~Copyable {
             guard dispute.isConfirmed, ownership === replica.ownership else {
                 return .retry(forwarded, after: .notPrimary)
             }
-            return .route(forwarded, rival: dispute.node)
+            return .route(forwarded, rival: ownership.table.members[Int(dispute.node)].id)
         }
         for (index, queryRequest) in poll.queryRequests.enumerated() where poll.reason.heedsVetoes {
             poll.queryResults[index].vetoFormerOwners(in: KeySlot(of: queryRequest.key.span), at: replica)
@@ -333,7 +333,9 @@ struct ReplicaQuery: ~Copyable {
             return .answer(forwarded, .decided(.failed(error)))
         }
         if let source = holderOfWithheld(in: poll) {
-            return begin(forwarded, because: poll.reason, source: source, isFetch: true, over: &rpc, at: now)
+            return begin(
+                forwarded, because: poll.reason, under: replica.ownership, source: source, isFetch: true,
+                over: &rpc, at: now)
         }
         if case .copying(let answer) = poll.reason { return .answer(forwarded, .decided(answer)) }
         guard !poll.isFetch else { return step(afterFetch: poll, for: forwarded, isCurrent: isCurrent) }
@@ -353,7 +355,7 @@ struct ReplicaQuery: ~Copyable {
             replica.slots.isIncomplete(KeySlot(of: $0.key.span))
                 && ($1.newest?.entry?.metadata.isLive(at: now.wall) ?? ($0.known?.standsForLoss == false))
         }.map(\.0.key)
-        return .decide(forwarded, after: findings)
+        return .decide(forwarded, under: ownership, after: findings)
     }
 
     /// Decides how a request starts again; the store may have no room for the fetched entries beside other large ones.

@@ -109,7 +109,7 @@ struct RequestForwarder: ~Copyable {
 
     /// Sends a request to the next member, or returns the step that executes it here.
     mutating func route(
-        _ forwarded: ForwardedRequest, rival: UInt16?, over rpc: inout PeerRPC, at now: Moment
+        _ forwarded: ForwardedRequest, rival: NodeID?, over rpc: inout PeerRPC, at now: Moment
     ) -> ForwardingStep? {
         var forwarded = forwarded
         if let answer = takeAnswerOfAbandoned(&forwarded) { return .answer(forwarded, answer) }
@@ -120,10 +120,10 @@ struct RequestForwarder: ~Copyable {
         guard now.instant < forwarded.endsAt else { return timeOut(forwarded) }
         let ownership = replica.ownership
         if forwarded.options.nearFloor != nil {
-            if !forwarded.isForUser { return decideNearby(forwarded) }
+            if !forwarded.isForUser { return decideNearby(forwarded, under: ownership) }
             let owner = nearOwner(for: forwarded, in: ownership, over: rpc, at: now)
             if let owner, owner == ownership.localIndex, forwarded.operation.isUpdate {
-                return .decide(forwarded)
+                return .decide(forwarded, under: ownership)
             }
             if let owner, owner != ownership.localIndex {
                 let choice = ForwardingRoute.Choice(node: owner, skipped: [])
@@ -138,12 +138,12 @@ struct RequestForwarder: ~Copyable {
         let isPrimary = ownership.isPrimary(of: forwarded.slot) && forwarded.options.passedOver.isEmpty
         if rival == nil, isPrimary || forwarded.options.insists && !forwarded.isForUser {
             return isPrimary || ownership.owns(forwarded.slot)
-                ? .decide(forwarded) : .retry(forwarded, after: .notPrimary)
+                ? .decide(forwarded, under: ownership) : .retry(forwarded, after: .notPrimary)
         }
         let route = ForwardingRoute(
             of: forwarded, in: ownership, by: relay(for: forwarded, in: ownership, at: now))
-        var choice = rival.flatMap {
-            Int($0) < ownership.addresses.count ? ForwardingRoute.Choice(node: $0, skipped: []) : nil
+        var choice = rival.flatMap(ownership.table.index).map {
+            ForwardingRoute.Choice(node: $0, skipped: [])
         }
         choice = choice ?? route.choose(avoiding: forwarded.history.cutOff.take(), over: rpc, at: now)
         if choice == nil, forwarded.operation.isPlainRead { return .answer(forwarded, .notPrimary) }
@@ -170,7 +170,7 @@ struct RequestForwarder: ~Copyable {
             return pause(forwarded, at: now)
         }
         if !choice.skipped.isEmpty { forwarded.history.hasDetoured = true }
-        guard choice.node != ownership.localIndex else { return .decide(forwarded) }
+        guard choice.node != ownership.localIndex else { return .decide(forwarded, under: ownership) }
         // A node that is about to stop passes nothing on, because the sender would never learn the outcome.
         guard
             forwarded.isForUser
@@ -222,7 +222,7 @@ struct RequestForwarder: ~Copyable {
         if !isDisputed, isUndisturbed, let node = ownership.ordering.primary(of: forwarded.slot),
             !forwarded.hasSlot(where: { ownership.ordering.primary(of: $0) != node })
         {
-            guard node != ownership.localIndex else { return .decide(forwarded) }
+            guard node != ownership.localIndex else { return .decide(forwarded, under: ownership) }
             let hasRelay =
                 ownership.proximity.spansZones
                 && forwarded.hasSlot { replica.recentWrites.hasUnordered(in: $0, at: now.wall) }
@@ -419,7 +419,7 @@ struct RequestForwarder: ~Copyable {
     }
 
     /// Handles a peer's request that has a near floor; after a refusal the entry node retries or turns to the primary.
-    private func decideNearby(_ forwarded: ForwardedRequest) -> ForwardingStep {
+    private func decideNearby(_ forwarded: ForwardedRequest, under ownership: Ownership) -> ForwardingStep {
         guard let floor = forwarded.options.nearFloor, forwarded.operation.mayBeUnordered else {
             return .answer(forwarded, .unsettled)
         }
@@ -430,7 +430,7 @@ struct RequestForwarder: ~Copyable {
                 in: forwarded.slot,
                 atLeast: floor)
         {
-        case .ready: .decide(forwarded)
+        case .ready: .decide(forwarded, under: ownership)
         case .behind: .answer(forwarded, .again)
         case .unable: .answer(forwarded, .unsettled)
         }

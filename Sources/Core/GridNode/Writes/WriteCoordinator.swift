@@ -297,10 +297,12 @@ struct WriteCoordinator: ~Copyable {
                 next = forwarder.route(forwarded, rival: rival, over: &rpc, at: now)
             case .divide(let forwarded):
                 for share in divided.begin(forwarded) { proceed(.route(share), over: &rpc, at: now) }
-            case .decide(let forwarded, let findings):
-                next = decide(forwarded, after: findings, over: &rpc, at: now)
+            case .decide(let forwarded, let ownership, let findings):
+                next = decide(forwarded, under: ownership, after: findings, over: &rpc, at: now)
             case .fetchCopies(let forwarded, let answer, let source):
-                next = poll.begin(forwarded, because: .copying(answer), source: source, over: &rpc, at: now)
+                next = poll.begin(
+                    forwarded, because: .copying(answer), under: replica.ownership, source: source,
+                    over: &rpc, at: now)
             case .retry(let forwarded, let answer):
                 next = forwarder.retry(forwarded, after: answer, over: &rpc, at: now)
             case .join(let forwarded, let answer):
@@ -315,8 +317,8 @@ struct WriteCoordinator: ~Copyable {
     }
 
     private mutating func decide(
-        _ forwarded: ForwardedRequest, after findings: ReplicaQuery.Findings?, over rpc: inout PeerRPC,
-        at now: Moment
+        _ forwarded: ForwardedRequest, under ownership: Ownership, after findings: ReplicaQuery.Findings?,
+        over rpc: inout PeerRPC, at now: Moment
     ) -> ForwardingStep? {
         if findings == nil,
             let byteCount = RequestPostponement.byteCount(of: forwarded, at: replica, rpc.links, now.wall)
@@ -336,13 +338,12 @@ struct WriteCoordinator: ~Copyable {
             case .read(let answer):
                 return .pace(forwarded, answer)
             case .needs(let reason):
-                let ownership = replica.ownership
                 let isPrimary = !forwarded.hasSlot { !ownership.isPrimary(of: $0) }
-                // The placement may have changed since the request was routed.
                 guard isPrimary || ownership.owns(forwarded.slot) && !forwarded.hasSeveralSlots else {
                     return .retry(forwarded, after: .notPrimary)
                 }
-                return poll.begin(forwarded, because: isPrimary ? reason : .standIn, over: &rpc, at: now)
+                return poll.begin(
+                    forwarded, because: isPrimary ? reason : .standIn, under: ownership, over: &rpc, at: now)
             case .refused(let answer):
                 return .retry(forwarded, after: answer)
             case .locked:
