@@ -49,6 +49,39 @@ struct TakeoverTests {
     }
 
     @Test(
+        "A former primary that is silent for a short time holds the new one up, because it may go on counting",
+        arguments: [400, 680], [1, 3])
+    func silentFormerPrimary(milliseconds: Int, entry: Int) {
+        for number in 1..<3 { cluster.place(number, on: 4) }
+        cluster.wire.stations[0].isDeaf = true
+        let operation = cluster.begin(incrementing(key), at: entry)
+        cluster.wire.advance(by: .milliseconds(milliseconds))
+        #expect(cluster.ask(incrementing(key), at: 0) == applied)
+
+        cluster.place(0, on: 4)
+        cluster.wire.undeafen(0)
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(cluster.answer(to: operation, at: entry) == applied)
+        #expect(cluster.held(key, at: 3) == "3")
+    }
+
+    @Test(
+        "A former primary that stays silent delays only the first write, and fails none", arguments: [1, 3])
+    func lostFormerPrimary(entry: Int) throws {
+        cluster.wire.advance(by: .seconds(1))
+        for number in 1..<3 { cluster.place(number, on: 4) }
+        cluster.wire.stations[0].isDeaf = true
+
+        let first = try #require(cluster.wait(for: incrementing(key), at: entry))
+        let second = try #require(cluster.wait(for: incrementing(key), at: entry))
+
+        #expect([first.answer, second.answer] == [applied, applied])
+        #expect((700..<850).contains(first.milliseconds))
+        #expect(second.milliseconds == 0)
+    }
+
+    @Test(
         "A primary that another thread deposes in the middle of a request does not stand in for the new one")
     func deposedMeanwhile() async {
         for number in 0..<3 { cluster.place(number, on: 4) }

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridIdentity
+import GridLink
 
 /// One question to several members at once, which waits for those that are busy and not for those that are silent.
 ///
@@ -30,14 +31,18 @@ struct PeerRound: Sendable {
 
     /// Gives up the members that are out of reach, and has `ask` send to the others that have not been asked.
     ///
-    /// If `ask` returns `nil`, the next call tries that member again. With `isOverdue`, every awaited member is probed.
+    /// If `ask` returns `nil`, the next call tries that member again. With `isOverdue`, every awaited member is probed. A
+    /// silent member is awaited until its probe has gone unanswered for the time of `patience`.
     mutating func advance(
-        isOverdue: Bool, over rpc: inout PeerRPC, at now: Moment,
+        isOverdue: Bool, patience: Duration = .zero, over rpc: inout PeerRPC, at now: Moment,
         ask: (UInt16, inout PeerRPC) -> [PeerRequest.Key]?
     ) {
         for member in waiting {
             let address = ownership.addresses[Int(member.node)]
-            guard rpc.mayAnswer(address, at: now) else {
+            guard
+                rpc.mayAnswer(address, at: now)
+                    || rpc.links.probeStart(at: address).map({ now.instant < $0 + patience }) == true
+            else {
                 giveUp(member.node, over: &rpc)
                 continue
             }

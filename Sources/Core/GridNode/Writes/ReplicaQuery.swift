@@ -284,7 +284,10 @@ struct ReplicaQuery: ~Copyable {
         }
         let age = now.instant.elapsed(since: poll.beganAt)
         var round = poll.round
-        round.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now) { node, rpc in
+        round.advance(
+            isOverdue: age >= configuration.probeDelay, patience: patience(of: poll, at: now.instant),
+            over: &rpc, at: now
+        ) { node, rpc in
             poll.ask(node, for: key, over: &rpc, at: now)
         }
         poll.round = round
@@ -293,6 +296,18 @@ struct ReplicaQuery: ~Copyable {
         let delay = poll.round.hasUnasked ? Self.pause : configuration.probeDelay / 2
         timetable.add(key, at: min(now.instant + delay, poll.forwarded.endsAt))
         return nil
+    }
+
+    /// How long a query waits for a silent respondent.
+    ///
+    /// In a takeover that may be the former primary, which holds changes that it has yet to replicate. It may even go on executing
+    /// them: a member that is computing a placement accepts no connection, so it is silent for a joiner alone. The wait outlasts the
+    /// time for which members may disagree, but leaves the request the time to finish.
+    private func patience(of poll: Poll, at now: Instant) -> Duration {
+        guard poll.reason == .takeover, !poll.forwarded.operation.isPlainRead,
+            now + configuration.longestRoundTrip * 2 < poll.forwarded.endsAt
+        else { return .zero }
+        return configuration.writeTimeout / 10 * 7
     }
 
     // MARK: Concluding
