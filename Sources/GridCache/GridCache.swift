@@ -37,6 +37,7 @@ public final class GridCache: Sendable {
     let subscriptions = ChannelSubscriptions()
     let lockQueues = LockQueues()
     let leftovers = Leftovers()
+    let changeAttempts = ChangeAttempts()
     let outages: Outages
     let loadEvents: LoadEvents
     let isShuttingDown = Atomic(false)
@@ -294,6 +295,7 @@ public final class GridCache: Sendable {
                     try host.storeLocally(value, forKey: key, expiry: time, concern.core)
                 }
             }
+            changeAttempts.note(on: naming.name(of: key))
             return version.map(EntryVersion.init)
         } catch {
             throw GridCacheError(error)

@@ -39,7 +39,7 @@ extension GridCacheError: CustomStringConvertible {
         case .notAnInteger:
             "the value is not a decimal integer, so it cannot be incremented"
         case .integerOverflow:
-            "the result overflows a 64-bit integer"
+            "the result overflows a 64-bit integer, or the type of its namespace"
         case .undecodable(let key, let reason):
             "the value of \(key.debugDescription) cannot be decoded: \(reason); overwrite it, or read it with a loader"
         case .invalidTags(let problem):

@@ -39,7 +39,7 @@ public enum GridCacheError: Error, Hashable, Sendable {
     case notText(byteCount: Int)
     /// The value under the key is not a 64-bit integer in decimal digits. Nothing changed.
     case notAnInteger
-    /// The sum exceeds 64 bits. Nothing changed.
+    /// The sum exceeds 64 bits, or the type of its namespace. Nothing changed.
     case integerOverflow
     /// The value under the key is not what the namespace's codec expects; `reason` is the codec's error.
     case undecodable(key: String, reason: String)

@@ -146,7 +146,7 @@ final class SimulatedHost: NodeHost {
     func publish(_ message: ChannelMessage) {
         world.use { $0.publish(message, life: life, of: member) }
         // The query is answered only after the message has been sent.
-        submit(.visibility, holding: RequestTicket()) { _ in }
+        perform(.visibility) { _ in }
         world.use { $0.advance(by: $0.propagationTime) }
     }
 

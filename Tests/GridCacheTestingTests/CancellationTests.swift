@@ -21,6 +21,7 @@ struct CancellationTests {
         { _ = try await $0.get(["a", "b"]) },
         { _ = try await $0.get("n:k", maximumStaleness: .zero) },
         { _ = try await $0.keyCount() },
+        { _ = try await $0.changes(prefix: "n:") },
         { try await $0.update("n:k") { $0 } },
     ]
 

@@ -81,4 +81,12 @@ struct CompilerMessageTests {
         #expect(messages[1].contains("warning: ") && messages[1].contains("write get(keys:)"))
         #expect(messages.dropFirst(2).joined() == "")
     }
+
+    @Test("A hook compiles with the default settings of a package")
+    func hook() throws {
+        let hook =
+            "struct Hook: LoadHook { func run<O>(_ load: LoaderCall<O>) async throws -> O { try await load() } }"
+
+        #expect(try messages(for: [hook]) == [""])
+    }
 }

@@ -63,7 +63,7 @@ struct DegradedLoaderTests {
     }
 
     @Test(
-        "A kept result ends with its time, and with any change that this process attempts", arguments: 0..<8)
+        "A kept result ends with its time, and with any change that this process attempts", arguments: 0..<9)
     func endings(way: Int) async throws {
         let rig = try ServiceRig()
         let texts = rig.texts {
@@ -87,6 +87,7 @@ struct DegradedLoaderTests {
         case 3: _ = try? await texts.delete("k")
         case 4: _ = try? await texts.set("k", to: "written")
         case 5: try? await texts.clear()
+        case 8: _ = try? await texts.update("k") { $0 }
         default:
             _ = await rig.error(cancellingAfter: .zero) {
                 try await rig.app.invalidate(tag: way == 6 ? "t" : "u")
@@ -136,5 +137,26 @@ struct DegradedLoaderTests {
 
         #expect(try result.get() == "v" && time < .milliseconds(300))
         #expect(try await rig.cluster.texts(at: 0).get("k") == "v")
+    }
+
+    @Test(
+        "Callers that wait for a load get its result when the cluster falls silent, unless this process has deleted the key",
+        arguments: [false, true])
+    func waitersAtStore(isDeleted: Bool) async throws {
+        let rig = try LoadingRig { $0.timeout = .seconds(2) }
+        let key = try #require(
+            (0..<100).map { "k\($0)" }.first { !rig.cluster.owners(of: "n:\($0)").contains(0) })
+        let first = rig.call(key, loading: "first", in: .milliseconds(500))
+        await rig.pass(.milliseconds(100))
+        let second = rig.call(key, loading: "second", in: isDeleted ? .zero : .seconds(1))
+        await rig.pass(.milliseconds(100))
+
+        rig.cluster.partition([0], [1, 2, 3])
+        if isDeleted {
+            _ = try? await rig.cluster.texts(at: 0) { $0.timeout = .milliseconds(10) }.delete(key)
+        }
+
+        #expect(
+            await rig.outcomes(of: [first, second]).map(\.value) == ["first", isDeleted ? "second" : "first"])
     }
 }

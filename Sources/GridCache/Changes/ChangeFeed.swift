@@ -49,7 +49,7 @@ final class ChangeFeed: Sendable {
     /// Returns the position at which a watcher begins, once the owners log its changes; that takes a round trip or two.
     func begin(_ key: ChangeHub.Key, of cache: GridCache) async throws(GridCacheError) -> Version {
         guard let start = try await wait(for: key, of: cache, until: { $0.start(of: key) }) else {
-            throw .notReady
+            throw .cancelled(mayBeApplied: false)
         }
         return start
     }

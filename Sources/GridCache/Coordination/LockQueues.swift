@@ -1,6 +1,6 @@
 private import GridCollections
 
-/// The callers at this member that hold or want a lock, in the order of their arrival.
+/// The callers at this member that hold or want a lock, or a turn at a counter, in the order of their arrival.
 ///
 /// Only the first caller of a lock talks to the cluster, so a release wakes one caller per member. Empty queues are removed.
 final class LockQueues: Sendable {

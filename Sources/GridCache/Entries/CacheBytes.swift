@@ -51,6 +51,10 @@ extension CacheBytes where Self: Collection<UInt8> {
 }
 
 extension CacheBytes {
-    /// A copy of the bytes.
-    var copiedBytes: [UInt8] { withCacheBytes { [UInt8](copying: $0) } }
+    /// The bytes as an array.
+    var copiedBytes: [UInt8] {
+        guard Self.self == [UInt8].self else { return withCacheBytes { [UInt8](copying: $0) } }
+        // An array is shared instead, so that a burst of calls does not multiply it. The types are the same.
+        return unsafe unsafeBitCast(self, to: [UInt8].self)
+    }
 }

@@ -1,5 +1,4 @@
 internal import GridDeterminism
-internal import GridNode
 internal import GridReplication
 
 // Conditional changes. The key's primary executes each one atomically. During a partition each side may execute one; afterwards
@@ -140,10 +139,10 @@ extension GridCache {
     func decide(
         _ update: EntryUpdate, _ concern: WriteConcern?, within limit: CallLimit = CallLimit()
     ) async throws(GridCacheError) -> UpdateResult {
-        // No answer may come to end what this process has loaded for the key without the cluster, before or meanwhile.
         let endsLoads = update.labelling != .leasing
-        if endsLoads { replica.waits.noteChange(ofKey: update.key.span) }
-        defer { if endsLoads { replica.waits.noteChange(ofKey: update.key.span) } }
+        if endsLoads { noteAttemptToChange(update.key) }
+        // A load may also begin meanwhile.
+        defer { if endsLoads { noteAttemptToChange(update.key) } }
         switch try await perform(
             .update(update, concern: (concern ?? options.writeConcern).core), within: limit)
         {

@@ -95,6 +95,14 @@ package protocol NodeHost: AnyObject, Sendable {
 }
 
 extension NodeHost {
+    /// Runs a cluster query that nobody withdraws; `completion` is called exactly once.
+    package func perform(
+        _ clusterQuery: ClusterQuery,
+        _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
+    ) {
+        submit(clusterQuery, holding: RequestTicket(), completion)
+    }
+
     /// Waits for an alarm that a message of another member may ring, but no longer than `limit`.
     func waitForInvalidation(_ alarm: Alarm, atMost limit: Duration) async {
         let cancel = schedule(after: limit) { alarm.ring() }

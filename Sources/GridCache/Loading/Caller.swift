@@ -8,6 +8,7 @@ final class Caller: Sendable {
         var shared: [[UInt8]: Outcome] = [:]
         var failureCounts: [[UInt8]: Int] = [:]
         var own: Result<[Finding], any Error>?
+        var loaded: [Finding]?
         var isPastSoftTimeout = false
         var focus: [UInt8]?
     }
@@ -47,7 +48,19 @@ final class Caller: Sendable {
     /// Delivers the result of this caller's own load.
     func finish(with outcome: Result<[Finding], any Error>) { tell { $0.own = outcome } }
 
-    func takeOwn() -> Result<[Finding], any Error>? { state.withLock { $0.own.take() } }
+    /// Offers the result of this caller's own load while it is being stored.
+    func offer(_ findings: [Finding]) { state.withLock { $0.loaded = findings } }
+
+    /// A caller that `isOverdue` does not wait for the result to be stored.
+    func takeOwn(isOverdue: Bool) -> Result<[Finding], any Error>? {
+        state.withLock { state in
+            guard let own = state.own.take() ?? (isOverdue ? state.loaded.map { .success($0) } : nil) else {
+                return nil
+            }
+            state.loaded = nil
+            return own
+        }
+    }
 
     /// Signals that the soft timeout has passed.
     func noteSoftTimeout() { tell { $0.isPastSoftTimeout = true } }

@@ -75,6 +75,10 @@ final class Flights: Sendable {
         }
     }
 
+    func wakeCallers(of key: [UInt8]) {
+        state.withLock { for caller in $0.queues[key] ?? [] { caller.wait.alarm.ring() } }
+    }
+
     // MARK: Errors
 
     /// Keeps the error of a load for the callers that arrive during its backoff; `nil` forgets it.

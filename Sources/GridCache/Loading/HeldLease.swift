@@ -42,13 +42,16 @@ struct HeldLease: Sendable {
     }
 
     /// Stores a result, even after a takeover; `share` is told whether the result is current, or a change may have overtaken it.
-    mutating func store(_ result: LoadResult, share: (_ isCurrent: Bool) -> Void) async {
+    ///
+    /// - Returns: whether the cluster has answered.
+    mutating func store(_ result: LoadResult, share: (_ isCurrent: Bool) -> Void) async -> Bool {
         entries.flights.remember(nil, for: lease.key, token: lease.token)
         if let tags = result.tags { lease.label.tags = tags }
         guard !cache.replica.tags.fences.covers(lease.label) else {
             entries.state.count(.overtakenLoad)
             share(false)
-            return await release()
+            await release()
+            return true
         }
         do {
             let isApplied = try await end(by: filling(with: result))
@@ -56,12 +59,16 @@ struct HeldLease: Sendable {
             share(isApplied)
         } catch {
             entries.state.count(.storeFailure)
-            guard (error as? GridCacheError)?.isOutage != true else { return share(false) }
+            guard (error as? GridCacheError)?.isOutage != true else {
+                share(false)
+                return false
+            }
             entries.cache.loadEvents.notStored(in: entries.state.name, error)
             // Share before the release, which would make a waiter of this process load again.
             share(await isInForce())
             await release()
         }
+        return true
     }
 
     /// Releases the lease after an error, with a backoff if enough loads have failed.

@@ -7,7 +7,7 @@ internal import GridVersioning
 
 /// The requests that one call with a loader sends to the primaries of its keys; it reports those without an answer as outages.
 struct LeaseRequests: Sendable {
-    /// How often a claim that times out is sent; after a stall of this member, one timeout says little about the cluster.
+    /// How often a claim that times out is sent at most.
     private static let sendCount = 2
 
     private let entries: NamespaceEntries
@@ -80,7 +80,11 @@ struct LeaseRequests: Sendable {
                 return (try await cache.decide(update, .one, within: limit), count > 1)
             } catch {
                 failure = error
-                guard case .timedOut = error, cache.now < limit.deadline ?? .distantFuture else { break }
+                // A timeout that comes late shows a stall of this member, and says little about the cluster.
+                let now = cache.now
+                guard case .timedOut = error, now > start + cache.options.writeTimeout * 5 / 4,
+                    now < limit.deadline ?? .distantFuture
+                else { break }
             }
         }
         entries.note(failure, for: update.key, since: start, within: limit)

@@ -56,8 +56,8 @@ struct LoadRun: Sendable {
     /// Runs the loader, gives the permit back, and stores the results or releases the leases.
     ///
     /// Call it on the member's load executor, so that the leases are renewed and filled while the cooperative pool is busy. The
-    /// loader has a task of its own, which runs in that pool.
-    consuming func carryOut() async -> Result<[Finding], any Error> {
+    /// loader has a task of its own, which runs in that pool. `onLoad` gets the results before they are stored.
+    consuming func carryOut(onLoad: ([Finding]) -> Void = { _ in }) async -> Result<[Finding], any Error> {
         let state = entries.state
         guard let basis = turns.map(\.label.basis).max() else {
             state.permits.giveBack()
@@ -65,14 +65,18 @@ struct LoadRun: Sendable {
         }
         if loader.choosesTags { cache.replica.tags.fences.noteForAllTags(basis: basis) }
         let (began, start) = (flights.nextNumber(), cache.wall)
+        let attempts = indices.map { cache.changeAttempts.add(for: loader.keys[$0]) }
+        defer { for watch in attempts { cache.changeAttempts.remove(watch) } }
         let (outcome, abandoned) = await loader.withWait { await load(within: $0) }
         state.count(.load)
         state.count(.loadMillisecond, times: cache.wall.elapsed(since: start).wholeMilliseconds)
         if case .failure = outcome { state.count(.loadFailure) }
+        let findings = outcome.map { $0.map { Finding(content: $0.content, basis: basis) } }
+        if case .success(let found) = findings { onLoad(found) }
         let run = self
-        await run.finish(with: outcome, begunAt: began)
+        await run.finish(with: outcome, begunAt: began, attempts: attempts)
         if let abandoned { run.storeLateResults(of: abandoned, begunAt: began) }
-        return outcome.map { $0.map { Finding(content: $0.content, basis: basis) } }
+        return findings
     }
 
     /// Renews the leases until the loader returns or `wait` is interrupted; a loader that has timed out is `abandoned`.
@@ -116,11 +120,11 @@ struct LoadRun: Sendable {
             try await load(indices)
         }
         guard let hook = cache.loadHook else { return load }
-        let description = LoadDescription(
+        let call = LoaderCall(
             namespace: entries.state.name, keys: indices.map { entries.key(named: loader.keys[$0]) },
             isRefresh: isRefresh,
-            isDegraded: turns.contains { if case .unleased = $0 { true } else { false } })
-        return { try await hook.run(description, loader: load) }
+            isDegraded: turns.contains { if case .unleased = $0 { true } else { false } }, loader: load)
+        return { try await hook.run(call) }
     }
 
     /// Stores the results of a loader that has timed out, but ignores its cancellation and is still the first to finish.
@@ -131,14 +135,20 @@ struct LoadRun: Sendable {
         }
     }
 
-    private func finish(with outcome: Outcome, begunAt began: UInt64) async {
+    private func finish(with outcome: Outcome, begunAt began: UInt64, attempts: [ChangeAttempts.Watch]? = nil)
+        async
+    {
         _ = await Array(turns.indices).concurrentMap { position in
-            await finish(at: position, with: outcome.map { $0[position] }, begunAt: began)
+            await finish(
+                at: position, with: outcome.map { $0[position] }, begunAt: began, attempts?[position])
         }
     }
 
     /// Stores and shares one result; callers that arrived before the load `began` get it even if a change has overtaken it.
-    private func finish(at position: Int, with outcome: Result<LoadResult, any Error>, begunAt began: UInt64)
+    private func finish(
+        at position: Int, with outcome: Result<LoadResult, any Error>, begunAt began: UInt64,
+        _ attempts: ChangeAttempts.Watch?
+    )
         async
     {
         let (key, now) = (loader.keys[indices[position]], flights.nextNumber())
@@ -149,7 +159,13 @@ struct LoadRun: Sendable {
         }
         switch (turns[position], outcome) {
         case (.leased(var held), .success(let result)):
-            await held.store(result) { share(result, isCurrent: $0) }
+            guard await !held.store(result, share: { share(result, isCurrent: $0) }) else { return }
+            // Callers that have arrived during the load take the result if they find the cluster silent too.
+            let watch = KeyWatch(of: key, tags: held.lease.label.tags, in: cache.replica.waits)
+            if attempts?.hasAttempt == false, let outage = cache.outages.number(of: key) {
+                entries.keepAsFallback(result, named: key, behind: held.lease.label, outage: outage, watch)
+            }
+            flights.wakeCallers(of: key)
         case (.leased(var held), .failure(let error)):
             await held.fail(with: error)
         case (.unleased(let number, var label, let wait, let outage), .success(let result)):

@@ -75,7 +75,8 @@ struct LoadSearch {
 
     /// Takes the results that loads and other callers have delivered, and throws if the wait was interrupted.
     private mutating func collect() async throws {
-        switch caller.takeOwn() {
+        let isOverdue = if case .loadTimedOut = caller.wait.interruption { true } else { false }
+        switch caller.takeOwn(isOverdue: isOverdue) {
         case .success(let found):
             for (index, finding) in zip(exchange(&loading, with: []), found) { findings[index] = finding }
         case .failure(let error): try await fallBack(exchange(&loading, with: []), after: error)
@@ -174,7 +175,9 @@ struct LoadSearch {
         guard !run.indices.isEmpty else { return permits.giveBack() }
         loading = run.indices
         flights.remove(caller, for: keys(at: loading))
-        flights.run(on: entries.cache.loadExecutor) { [caller] in caller.finish(with: await run.carryOut()) }
+        flights.run(on: entries.cache.loadExecutor) { [caller] in
+            caller.finish(with: await run.carryOut(onLoad: caller.offer))
+        }
     }
 
     /// Registers for a change of one busy key; the caller needs all of them, so watching one is enough.

@@ -3,6 +3,14 @@ internal import GridNode
 internal import GridReplication
 internal import GridStore
 
+extension GridCache {
+    /// Ends what this process has loaded for a key without the cluster, because no answer may come to do so.
+    func noteAttemptToChange(_ name: [UInt8]) {
+        changeAttempts.note(on: name)
+        replica.waits.noteChange(ofKey: name.span)
+    }
+}
+
 // What the loaders of a namespace do when the cluster does not answer.
 extension NamespaceEntries {
     /// Records the failure of a loader's request that began at `start`, if it shows an outage.
@@ -17,7 +25,9 @@ extension NamespaceEntries {
     func fallbackFinding(named name: [UInt8]) -> Finding? {
         guard options.fallbackTimeToLive > .zero else { return nil }
         let key = FallbackValue.Key(name: name, schemaVersion: options.schemaVersion)
-        return cache.outages.values.finding(for: key, at: Moment(instant: cache.now, wall: cache.wall))
+        let finding = cache.outages.values.finding(for: key, at: Moment(instant: cache.now, wall: cache.wall))
+        if finding != nil { _ = cache.outages.degrade(name) }
+        return finding
     }
 
     /// Keeps a result for `fallbackTimeToLive`, or until the cluster would have let it expire.

@@ -71,6 +71,12 @@ final class Outages: Sendable {
         return outage.hasFailed || now >= outage.since + patience
     }
 
+    /// The number of the key's outage, if it has one.
+    func number(of key: [UInt8]) -> UInt64? {
+        let primary = primary(of: key)
+        return state.withLock { $0.outages[primary]?.number }
+    }
+
     /// Records that a key is loaded without the cluster; returns the number of its outage, unless that is over.
     func degrade(_ key: [UInt8]) -> UInt64? {
         let primary = primary(of: key)

@@ -27,6 +27,11 @@ extension CacheNamespace where Value: FixedWidthInteger {
                 if try await entries.decide(first).isApplied { return difference }
             }
         }
+        // The callers of this process take turns, or each would retry as often as there are others.
+        let (queues, turn) = (entries.cache.lockQueues, Alarm())
+        queues.add(turn, for: name)
+        defer { queues.remove(turn, for: name) }
+        while !queues.isFirst(turn, for: name), !Task.isCancelled { await turn.wait() }
         var revision = entries.revision(of: name, tags: [entries.tag], expiring: nil)
         (revision.standardExpiry, revision.firstTags) = (expiry ?? entries.expiry, tagIDs)
         let sum = try await revise(name, by: revision) { value in

@@ -77,6 +77,7 @@ struct SchemaValues {
         guard hasMagic(stored) || hasMagic(value) else { return nil }
         var (shared, held) = (SchemaValues(stored: value), SchemaValues(stored: stored))
         let version = shared.values[0].version
+        if held[version] == shared[version] { return stored }
         held.values.removeAll { $0.version == version }
         guard !held.values.isEmpty, !hadValue || held.notes.contains(where: { $0.kind == .updated }) else {
             return nil

@@ -25,13 +25,11 @@ func report(_ collector: GridCache.MetricsCollector) {
 
 // region: tracing
 struct LoadTracing: LoadHook {
-    func run<Output: Sendable>(_ load: LoadDescription, loader: @Sendable () async throws -> Output)
-        async throws -> Output
-    {
+    func run<Output>(_ load: LoaderCall<Output>) async throws -> Output {
         try await withSpan("load \(load.namespace)") { span in
             span.attributes["cache.refresh"] = load.isRefresh
             span.attributes["cache.degraded"] = load.isDegraded
-            return try await loader()
+            return try await load()
         }
     }
 }
