@@ -1,14 +1,8 @@
-private import GridCollections
-internal import GridDeterminism
 private import GridDriver
 private import GridNode
-private import Synchronization
 
 // Starting, stopping and health.
 extension GridCache {
-    /// How often ``run()`` checks whether the member has ended.
-    private static var endCheckInterval: Duration { .milliseconds(100) }
-
     /// Waits until the member has found its cluster, or is the first of it, and serves requests.
     ///
     /// If none of its ``Options/seeds`` answers within three seconds, a member bootstraps its own
@@ -29,15 +23,7 @@ extension GridCache {
     /// It also returns once the member has ended: after ``shutdown(timeout:)``, or when another process has taken its name. This
     /// suits service lifecycle libraries; with swift-service-lifecycle, use `cancelWhenGracefulShutdown`.
     public func run() async throws {
-        await withTaskCancellationHandler {
-            // A member that leaves refuses requests before its shutdown is over.
-            while !host.isStopped, replica.acceptsRequests || isShuttingDown.load(ordering: .relaxed) {
-                do { try await Task.sleep(for: Self.endCheckInterval) } catch { break }
-            }
-        } onCancel: {
-            // At once, because the same cancellation may reach the body of a lock, which must still get its last writes through.
-            lockQueues.held.close()
-        }
+        await ending.wait(for: self)
         await shutdown()
     }
 
@@ -50,21 +36,7 @@ extension GridCache {
     /// - Parameter timeout: the time allowed for the handoff and for notifying the others (default:
     ///   ``Options/leaveTimeout``).
     public func shutdown(timeout: Duration? = nil) async {
-        let isFixed = timeout != nil || options.hasFixedLeaveTimeout
-        let limit = isFixed ? .zero : min(max(options.maximumLeaveTime, .zero), .seconds(86_400))
-        let timeout = min(
-            max(timeout ?? (isFixed ? options.leaveTimeout : min(options.leaveTimeout, limit)), .zero),
-            .seconds(86_400))
-        isShuttingDown.store(true, ordering: .relaxed)
-        let releaseTime = min(timeout, options.writeTimeout)
-        await lockQueues.held.shutDown(on: host, within: releaseTime)
-        await leftovers.settle(
-            at: self, within: CallLimit(deadline: now + releaseTime, ignoresCancellation: true))
-        await host.leave(timeout: timeout, limit: limit)
-        namespaceStates.waits.shutDown()
-        host.stop()
-        eventFeed.finish()
-        subscriptions.finish()
+        await ending.shutDown(self, within: timeout)
     }
 
     /// Checks that the member serves requests.

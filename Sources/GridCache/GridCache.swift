@@ -8,7 +8,6 @@ internal import GridReplication
 internal import GridRuntime
 internal import GridStore
 internal import GridVersioning
-internal import Synchronization
 
 /// A member of a cache cluster, inside your own process.
 ///
@@ -37,10 +36,11 @@ public final class GridCache: Sendable {
     let subscriptions = ChannelSubscriptions()
     let lockQueues = LockQueues()
     let leftovers = Leftovers()
-    let changeAttempts = ChangeAttempts()
+    let sender: RequestSender
+    let changeAttempts: ChangeAttempts
     let outages: Outages
     let loadEvents: LoadEvents
-    let isShuttingDown = Atomic(false)
+    let ending = MemberEnding()
     private let hook = Locked<(any LoadHook)?>(nil)
     package let options: Options
     let naming: KeyNaming
@@ -65,6 +65,8 @@ public final class GridCache: Sendable {
 
     /// Wraps a node that is running already.
     package init(host: any NodeHost, options: Options, log: NodeEventLog? = nil) {
+        sender = RequestSender(on: host, options: options)
+        changeAttempts = ChangeAttempts(beside: host.replica.waits)
         loadEvents = LoadEvents(log: log)
         outages = Outages(of: host.replica, events: loadEvents)
         self.host = host
@@ -248,6 +250,9 @@ public final class GridCache: Sendable {
 
     // MARK: Private
 
+    /// The member's monotonic time.
+    var now: Instant { sender.now }
+
     /// The member's wall clock time.
     var wall: WallTime { clock.simulatedNow?.wall ?? replica.wall }
 
@@ -271,7 +276,7 @@ public final class GridCache: Sendable {
     func fetch(_ request: CacheRequest, within limit: CallLimit = CallLimit()) async throws(GridCacheError)
         -> FoundEntry?
     {
-        switch try await perform(request, within: limit) {
+        switch try await sender.perform(request, within: limit) {
         case .found(let entry) where entry.kind != nil: throw .notAString
         case .found(let entry): return entry
         case .missing: return nil
@@ -295,7 +300,7 @@ public final class GridCache: Sendable {
                     try host.storeLocally(value, forKey: key, expiry: time, concern.core)
                 }
             }
-            changeAttempts.note(on: naming.name(of: key))
+            changeAttempts.noteLocalChange(of: naming.name(of: key))
             return version.map(EntryVersion.init)
         } catch {
             throw GridCacheError(error)

@@ -12,14 +12,15 @@ extension GridCache {
             operation = operation.appending(Array("member number \(number)".utf8))
             if kind == .hash || kind == .sortedSet { operation.append(Score(Double(number))) }
         }
-        _ = try? await perform(.update(EntryUpdate(key: Array(key.utf8), operation), concern: .all))
+        _ = try? await sender.perform(.update(EntryUpdate(key: Array(key.utf8), operation), concern: .all))
     }
 
     /// The members and values of a collection; those of a hash or a set in the order of their bytes.
     func items(of key: String, as kind: CollectionKind) async -> [[UInt8]] {
         let isOrdered = kind == .list || kind == .sortedSet
         let listing = CollectionOperation.listing(of: kind)
-        let answer = try? await perform(.update(EntryUpdate(key: Array(key.utf8), listing), concern: .one))
+        let answer = try? await sender.perform(
+            .update(EntryUpdate(key: Array(key.utf8), listing), concern: .one))
         guard case .updated(let result) = answer, let items = result.collection?.copiedItems else {
             return []
         }

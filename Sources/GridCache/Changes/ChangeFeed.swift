@@ -100,7 +100,7 @@ final class ChangeFeed: Sendable {
                 for key in state.hub.receive(page) { state.sleepers[key]?.ring() }
             }
         }
-        page = try await cache.find(.changes(question)).changes
+        page = try await cache.sender.find(.changes(question)).changes
     }
 
     private func withdraw(_ alarm: Alarm, of key: ChangeHub.Key) {

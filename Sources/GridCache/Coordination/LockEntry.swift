@@ -56,7 +56,7 @@ struct LockEntry: Sendable {
         // A cancelled caller waits briefly too, so that the lock is usually free when its call returns.
         let limit =
             CallLimit.isCancelled
-            ? CallLimit(deadline: cache.now + cache.graceTime, ignoresCancellation: true) : CallLimit()
+            ? CallLimit(deadline: cache.now + cache.sender.graceTime, ignoresCancellation: true) : CallLimit()
         do {
             return try await change(.delete, if: .ifVersion(grant.version), within: limit) != nil
         } catch {

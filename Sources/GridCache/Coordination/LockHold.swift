@@ -120,7 +120,7 @@ final class LockHold: Sendable {
     /// Waiting before the release instead would miss a holder that has lost its lock, and a next holder that was silent then.
     private func admit(_ grant: LockEntry.Grant) async -> Result<Int64, GridCacheError> {
         do throws(GridCacheError) {
-            _ = try await entry.cache.find(.visibility)
+            _ = try await entry.cache.sender.find(.visibility)
             return .success(grant.fencingToken)
         } catch {
             return .failure(error)

@@ -22,7 +22,7 @@ struct LockWaiter: Sendable {
 
     /// Even the last request has time for its answer, and a single try takes as long as its request.
     private var limit: CallLimit {
-        CallLimit(deadline: timeout > .zero ? max(end, cache.now + cache.graceTime) : nil)
+        CallLimit(deadline: timeout > .zero ? max(end, cache.now + cache.sender.graceTime) : nil)
     }
 
     /// `wait` must have been started with `timeout`.

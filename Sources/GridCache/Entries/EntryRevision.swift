@@ -26,7 +26,7 @@ struct EntryRevision {
 
     /// Returns the new value; `nil` stands for none.
     func carryOut(_ transform: ([UInt8]?) async throws -> [UInt8]?) async throws -> [UInt8]? {
-        cache.noteAttemptToChange(key)
+        cache.changeAttempts.noteChange(of: key)
         var current = try await cache.fetch(.orderedRead(key: key), within: limit)
         for _ in 0..<Self.maximumAttemptCount {
             let (label, isInvalidated) = try label(

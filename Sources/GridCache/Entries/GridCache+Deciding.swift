@@ -140,10 +140,10 @@ extension GridCache {
         _ update: EntryUpdate, _ concern: WriteConcern?, within limit: CallLimit = CallLimit()
     ) async throws(GridCacheError) -> UpdateResult {
         let endsLoads = update.labelling != .leasing
-        if endsLoads { noteAttemptToChange(update.key) }
+        if endsLoads { changeAttempts.noteChange(of: update.key) }
         // A load may also begin meanwhile.
-        defer { if endsLoads { noteAttemptToChange(update.key) } }
-        switch try await perform(
+        defer { if endsLoads { changeAttempts.noteChange(of: update.key) } }
+        switch try await sender.perform(
             .update(update, concern: (concern ?? options.writeConcern).core), within: limit)
         {
         case .updated(let result) where result.collection != nil: throw .notAString

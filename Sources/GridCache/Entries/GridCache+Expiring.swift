@@ -52,7 +52,7 @@ extension GridCache {
             let update = EntryUpdate(
                 key: naming.name(of: key), condition: .ifExpiry(.earlier), value: .keep,
                 expiry: .at(wall + time))
-            _ = try? await perform(.update(update, concern: .local))
+            _ = try? await sender.perform(.update(update, concern: .local))
         }
         return found.value
     }

@@ -27,7 +27,7 @@ extension GridCache {
     ///
     /// - Throws: ``GridCacheError`` when a member does not answer.
     public func keyCount() async throws(GridCacheError) -> Int {
-        try await find(.count).keyCount
+        try await sender.find(.count).keyCount
     }
 
     /// The keys of a cluster, in no order; see ``GridCache/GridCache/keys(matching:)``.
@@ -63,7 +63,7 @@ extension GridCache {
             /// - Throws: ``GridCacheError``; the next call resumes at the same position.
             public mutating func next() async throws(GridCacheError) -> [UInt8]? {
                 while page.isEmpty, !isAtEnd {
-                    let findings = try await cache.find(
+                    let findings = try await cache.sender.find(
                         .list(from: cursor, limit: Self.pageKeyCount, matching: pattern))
                     page = findings.keys.reversed().compactMap(key)
                     cursor = findings.next

@@ -62,7 +62,7 @@ extension GridCache {
     func invalidate(_ tags: [TagID], within limit: CallLimit = CallLimit()) async throws(GridCacheError) {
         // Even an invalidation that fails ends what this process has loaded without the cluster.
         replica.waits.noteInvalidation(of: tags)
-        _ = try await find(.invalidate(tags), within: limit)
+        _ = try await sender.find(.invalidate(tags), within: limit)
     }
 }
 

@@ -1,4 +1,5 @@
 private import GridCollections
+internal import GridNode
 private import Synchronization
 
 /// Tells a load under a lease whether this process has tried to change its key, in case the cluster cannot tell it.
@@ -17,6 +18,15 @@ final class ChangeAttempts: Sendable {
 
     private let watches = Locked<[[UInt8]: [Watch]]>([:])
     private let count = Atomic(0)
+    private let waits: KeyWaits
+
+    init(beside waits: KeyWaits) { self.waits = waits }
+
+    /// Ends what this process has loaded for a key without the cluster, because no answer may come to do so.
+    func noteChange(of key: [UInt8]) {
+        noteLocalChange(of: key)
+        waits.noteChange(ofKey: key.span)
+    }
 
     func add(for key: [UInt8]) -> Watch {
         let watch = Watch(key: key)
@@ -33,8 +43,9 @@ final class ChangeAttempts: Sendable {
         count.subtract(1, ordering: .relaxed)
     }
 
+    /// Records a change that this member has made by itself, of which its ``GridNode/KeyWaits`` know already.
     @inline(__always)
-    func note(on key: @autoclosure () -> [UInt8]) {
+    func noteLocalChange(of key: @autoclosure () -> [UInt8]) {
         if count.load(ordering: .sequentiallyConsistent) > 0 { hit(key()) }
     }
 

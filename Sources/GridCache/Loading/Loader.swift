@@ -176,7 +176,7 @@ final class Loader: Sendable {
         guard options.staleIfError > .zero else { return nil }
         if let finding = localStaleFindings(at: [index])?.first { return finding }
         let now = cache.now
-        let limit = CallLimit(deadline: max(now + cache.graceTime, deadline.end))
+        let limit = CallLimit(deadline: max(now + cache.sender.graceTime, deadline.end))
         guard !isBypassing(index), let entry = await requests.look(at: keys[index], within: limit) else {
             return nil
         }

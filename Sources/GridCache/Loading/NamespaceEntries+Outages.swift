@@ -3,14 +3,6 @@ internal import GridNode
 internal import GridReplication
 internal import GridStore
 
-extension GridCache {
-    /// Ends what this process has loaded for a key without the cluster, because no answer may come to do so.
-    func noteAttemptToChange(_ name: [UInt8]) {
-        changeAttempts.note(on: name)
-        replica.waits.noteChange(ofKey: name.span)
-    }
-}
-
 // What the loaders of a namespace do when the cluster does not answer.
 extension NamespaceEntries {
     /// Records the failure of a loader's request that began at `start`, if it shows an outage.

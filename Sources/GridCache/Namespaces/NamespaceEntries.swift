@@ -152,8 +152,9 @@ final class NamespaceEntries: Sendable {
         let renewal = EntryUpdate(
             key: name, condition: .ifExpiry(.earlier), value: .keep, expiry: .at(wall + time))
         // The value does not wait long for its renewal, which goes on if it has been sent, and is otherwise left to a later read.
-        let brief = CallLimit(deadline: min(cache.now + cache.graceTime, limit.deadline ?? .distantFuture))
-        if case .updated(let result) = try? await cache.perform(
+        let brief = CallLimit(
+            deadline: min(cache.now + cache.sender.graceTime, limit.deadline ?? .distantFuture))
+        if case .updated(let result) = try? await cache.sender.perform(
             .update(renewal, concern: .one), within: brief), result.isApplied
         {
             entry?.expiry = wall + time
@@ -164,7 +165,8 @@ final class NamespaceEntries: Sendable {
     /// The entry that this member's memory may answer with, also if it is stale or a cached absence.
     func localEntry(named name: [UInt8]) -> FoundEntry? {
         guard isLocalReadEnough else { return nil }
-        return replica.labelledEntry(forKey: name.span, at: Moment(instant: cache.now, wall: cache.wall))
+        return LoaderReads(of: replica).entry(
+            forKey: name.span, at: Moment(instant: cache.now, wall: cache.wall))
     }
 
     /// An entry as the loaders of this schema version see it.

@@ -89,7 +89,9 @@ struct RequestBatchReplies {
             }
             let answer = adoption.replica.answer(from: form, ofKey: key, at: wall)
             if item.ticket != 0, byteCount == nil {
-                adoption.replica.keepNearCopy(of: form, answering: answer, forKey: key, item.ticket, at: wall)
+                let copy = LoaderReads(of: adoption.replica).nearCopy(
+                    of: form, answering: answer, forKey: key, at: wall)
+                adoption.replica.nearCache.keep(copy, forKey: key, item.ticket)
             }
             return .told(byteCount == nil ? answer : answer.asPart(ofByteCount: byteCount))
         case (.decided, .update), (.decided, .script):

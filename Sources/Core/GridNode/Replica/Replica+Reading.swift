@@ -150,39 +150,6 @@ extension Replica {
             || form.metadata.isLabelled && form.label.map(tags.fences.covers) ?? true
     }
 
-    /// The entry with a label that this node may serve from its store or near cache, even after its expiry.
-    ///
-    /// So a loader finds a stale value or a cached absence without asking the primary. It does not count as a read.
-    package func labelledEntry(forKey key: Span<UInt8>, at now: Moment) -> FoundEntry? {
-        let slot = KeySlot(of: key)
-        guard readable.contains(slot), isSynced(slot) else {
-            guard acceptsRequests else { return nil }
-            let copy = nearCache.copy(ofKey: key, mayBeExpired: true, at: now.instant) { $0 <= now.wall }
-            return copy?.entry.label == nil ? nil : copy?.entry
-        }
-        return answer(forKey: key, in: slot).form.flatMap { labelledEntry(from: $0, ofKey: key) }
-    }
-
-    private func labelledEntry(from form: StoredForm, ofKey key: Span<UInt8>) -> FoundEntry? {
-        guard let label = form.label, !isFenced(form, ofKey: key),
-            let value = form.value(maximumByteCount: store.configuration.maximumValueByteCount)
-        else { return nil }
-        return FoundEntry(
-            value: value, version: form.metadata.version, expiry: form.metadata.expiry, label: label.bytes)
-    }
-
-    /// Keeps the answer to a read in the near cache or, if that is a miss, the stale value or cached absence that the owner holds.
-    func keepNearCopy(
-        of form: StoredForm, answering answer: CacheAnswer, forKey key: Span<UInt8>,
-        _ ticket: NearCache.Ticket,
-        at wall: WallTime
-    ) {
-        guard case .missing = answer, let entry = labelledEntry(from: form, ofKey: key),
-            entry.standing(at: wall) != .nothing
-        else { return nearCache.keep(answer, forKey: key, ticket) }
-        nearCache.keep(.found(entry), forKey: key, ticket)
-    }
-
     /// The near copy of a key, if there is one that may still serve.
     package func nearCopy(ofKey key: Span<UInt8>, at now: Moment) -> FoundEntry? {
         nearCopy(ofKey: key, at: now.instant) { $0 <= now.wall }

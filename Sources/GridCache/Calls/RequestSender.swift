@@ -3,13 +3,23 @@ internal import GridNode
 internal import GridReplication
 private import GridRuntime
 
-// Every request of the library passes through here, so that cancellation and deadlines hold for all of them.
-extension GridCache {
+/// Sends every request of the library, so that cancellation and deadlines hold for all of them.
+struct RequestSender: Sendable {
+    /// How long a call that is overdue or cancelled still waits for a request that only improves its outcome.
+    let graceTime: Duration
+
+    private let host: any NodeHost
+    private let clock: MemberClock
+    /// A request ends by itself within this time, even at the end of the longest queue.
+    private let longestRequest: Duration
+
+    init(on host: any NodeHost, options: GridCache.Options) {
+        (self.host, clock, graceTime) = (host, host.clock, options.readTimeout / 5)
+        longestRequest = options.writeTimeout * 7 + options.readTimeout
+    }
+
     /// The member's monotonic time.
     var now: Instant { clock.simulatedNow?.instant ?? SystemClock().monotonic }
-
-    /// How long a call that is overdue or cancelled still waits for a request that only improves its outcome.
-    var graceTime: Duration { options.readTimeout / 5 }
 
     /// Returns the answer to a request, which may be a failure.
     ///
@@ -22,9 +32,9 @@ extension GridCache {
             throw .cancelled(mayBeApplied: false)
         }
         if let answer = host.changeLocally(request) { return answer }
-        // The request ends by itself before such a deadline, even at the end of the longest queue.
+        // Such a deadline needs no timer.
         var limit = limit
-        if let deadline = limit.deadline, deadline > now + options.writeTimeout * 7 + options.readTimeout {
+        if let deadline = limit.deadline, deadline > now + longestRequest {
             limit.deadline = nil
         }
         return try await call(within: limit, writes: request.isUpdate) {
