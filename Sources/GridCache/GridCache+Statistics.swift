@@ -145,32 +145,7 @@ extension GridCache {
     /// What the member holds and has done since it started.
     ///
     /// - Complexity: O(shards + members).
-    public var statistics: Statistics {
-        let overview = host.overview
-        let replica = replica.statistics
-        var statistics = Statistics()
-        statistics.describeMembers(overview)
-        statistics.describeMemory(of: self.replica)
-        statistics.acceptedWriteCount = replica.acceptedWriteCount
-        statistics.replicatedEntryCount = replica.appliedEntryCount
-        statistics.refusedEntryCount = replica.refusedEntryCount + replica.refusedStampCount
-        statistics.slowedWriteCount = replica.slowedWriteCount
-        statistics.abandonedCopyCount = replica.abandonedCopyCount
-        statistics.repairedEntryCount = replica.repairedEntryCount
-        statistics.uncomparedSlotCount = replica.uncomparedSlotCount
-        statistics.clockCorrection = self.replica.clusterTime.correction
-        statistics.ownedSlotCount = self.replica.slots.ownedCount
-        statistics.syncedSlotCount = self.replica.slots.syncedCount
-        statistics.incompleteSlotCount = self.replica.slots.incompleteCount
-        statistics.invalidationCount = self.replica.tags.invalidationCount
-        statistics.tagByteCount = self.replica.tags.fences.byteCount
-        statistics.watcherCount = changeFeed.usage.watcherCount
-        statistics.changeByteCount = changeFeed.usage.byteCount + self.replica.changeLog.byteCount
-        statistics.isDegraded = outages.silentMembers != nil
-        statistics.namespaces = namespaceStates.statistics
-        statistics.describePeers(in: self.replica.ownership)
-        return statistics
-    }
+    public var statistics: Statistics { Statistics(of: self) }
 
     /// A key that is read often.
     public struct HotKey: Hashable, Sendable {
@@ -197,6 +172,31 @@ extension GridCache {
 }
 
 extension GridCache.Statistics {
+    fileprivate init(of cache: GridCache) {
+        self.init()
+        let replica = cache.replica.statistics
+        describeMembers(cache.host.overview)
+        describeMemory(of: cache.replica)
+        acceptedWriteCount = replica.acceptedWriteCount
+        replicatedEntryCount = replica.appliedEntryCount
+        refusedEntryCount = replica.refusedEntryCount + replica.refusedStampCount
+        slowedWriteCount = replica.slowedWriteCount
+        abandonedCopyCount = replica.abandonedCopyCount
+        repairedEntryCount = replica.repairedEntryCount
+        uncomparedSlotCount = replica.uncomparedSlotCount
+        clockCorrection = cache.replica.clusterTime.correction
+        ownedSlotCount = cache.replica.slots.ownedCount
+        syncedSlotCount = cache.replica.slots.syncedCount
+        incompleteSlotCount = cache.replica.slots.incompleteCount
+        invalidationCount = cache.replica.tags.invalidationCount
+        tagByteCount = cache.replica.tags.fences.byteCount
+        watcherCount = cache.changeFeed.usage.watcherCount
+        changeByteCount = cache.changeFeed.usage.byteCount + cache.replica.changeLog.byteCount
+        isDegraded = cache.outages.silentMembers != nil
+        namespaces = cache.namespaceStates.statistics
+        describePeers(in: cache.replica.ownership)
+    }
+
     fileprivate mutating func describeMembers(_ overview: NodeOverview) {
         liveMemberCount = overview.liveMemberCount
         isReady = overview.isReady
