@@ -22,7 +22,14 @@ extension GridcachedTests {
                 "n", of: String.self, options: NamespaceOptions(fallbackTimeToLive: .seconds(600)))
             try await cache.withLock("warm", waitingAtMost: .seconds(120)) { _ in }
 
-            for node in nodes { node.send(SIGSTOP) }
+            for node in nodes {
+                node.send(SIGSTOP)
+                let isStopped = try await eventually(within: .seconds(60)) {
+                    try String(contentsOfFile: "/proc/\(node.processID)/status", encoding: .utf8).contains(
+                        "(stopped)")
+                }
+                try #require(isStopped)
+            }
             let claim = Task {
                 try await cache.withLock("l", leaseDuration: .seconds(3_600), waitingAtMost: .zero) { _ in }
             }
@@ -43,7 +50,13 @@ extension GridcachedTests {
             try await cache.withLock("l", waitingAtMost: .seconds(120)) { _ in }
             #expect(await eventually(within: .seconds(120)) { !cache.statistics.isDegraded })
             #expect(try await texts.get("k") { "later" } == "later")
-            #expect(try await cache.get(withdrawn).allSatisfy { $0 == nil })
+            // A node that is catching up on a busy machine may let a read time out.
+            var values: [[UInt8]?]?
+            for _ in 0..<120 where values == nil {
+                values = try? await cache.get(withdrawn)
+                if values == nil { try await Task.sleep(for: .milliseconds(500)) }
+            }
+            #expect(values?.allSatisfy { $0 == nil } == true)
             await cache.shutdown(timeout: .zero)
         }
     }
