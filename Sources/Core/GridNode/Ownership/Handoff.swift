@@ -39,10 +39,7 @@ struct Handoff: Sendable {
     private var hasDiscardedAll = false
     private var poll = HandoffPoll(.none, at: .zero)
     private var rollCall = RollCall(dueAt: .distantFuture)
-    /// The slots that this node owned at any time since nothing was left to be handed off.
-    private var ownedRecently = SlotSet()
-    /// The slots that this node leaves to their other owners while it restarts.
-    private var omitted = SlotSet()
+    private var memory = SlotMoves.Memory()
 
     init(replica: Replica, configuration: NodeConfiguration) {
         self.replica = replica
@@ -73,64 +70,53 @@ struct Handoff: Sendable {
         into effects: inout NodeEffects
     ) {
         let old = replica.ownership
-        if !new.hasSameHosts(as: old) { slotCleanup.cancel() }
-        let leavers = old.nodes(old.others).filter { replica.completeness.haveLeft([$0]) }
+        let haveHostsChanged = !new.hasSameHosts(as: old)
+        if haveHostsChanged { slotCleanup.cancel() }
         let change = OwnershipChange(from: old, to: new)
-        let (gained, lost) = (change.gained, old.localSlots.subtracting(new.localSlots))
+        let moves = SlotMoves(
+            from: old, to: new, change, for: restart, remembering: memory,
+            draining: replica.slots.drainingSlots,
+            filledEarly: old.localIndex == nil ? slotsFilled(before: new, at: now.wall) : nil)
+        memory = moves.memory
         let synced = replica.slots.synced(among: .all)
         let wasHandingOff = old.outboxes.contains { $0?.isHandingOff == true }
-        // A regained slot that was never dropped keeps its eviction stamp: others may still hold a value that an evicted entry
-        // replaced.
-        let kept = ownedRecently.union(replica.slots.drainingSlots)
-        for slot in gained where !kept.contains(slot) { replica.store.forgetEvictions(in: slot) }
+        for slot in moves.gainedAnew.sorted { replica.store.forgetEvictions(in: slot) }
+        let leavers = old.nodes(old.others).filter { replica.completeness.haveLeft([$0]) }
         let left = change.departed().filter { leavers.contains(old.table.members[Int($0)].id) }
         replica.recentLeaves.note(change.slots(ownedBy: left), at: new.placedAt.wall)
         let failed = change.departed(except: leavers)
-        var strays = SlotSet()
-        if !new.hasSameHosts(as: old) {
-            rebalance.note(change, failed: failed, isHandingOff: wasHandingOff, at: now)
-            // The next change may take the owners away on which a restart relies.
-            strays = exchange(&omitted, with: restart == .ofThisNode ? change.lostSlotsWithOwner : SlotSet())
-        }
-        if old.localIndex == nil, !PlantedDefect.keptEarlyEntries.isPlanted {
-            ownedRecently =
-                PlantedDefect.eagerJoiner.isPlanted ? new.localSlots : slotsFilled(before: new, at: now.wall)
-        }
-        // What a leaver has given to this node ahead of time may have no other way to those who own it now.
-        strays.formUnion(replica.slots.drainingSlots.subtracting(new.localSlots).subtracting(ownedRecently))
-        let held = old.localSlots.union(ownedRecently).union(strays).subtracting(omitted)
+        if haveHostsChanged { rebalance.note(change, failed: failed, isHandingOff: wasHandingOff, at: now) }
         // The vetoes must exist first, because data planes use the new ownership as soon as it is published. Without a veto, a
         // replica query would accept a returned member's value whose replacement this node has evicted.
         change.rerouteMissed()
         if !hasLeft, let since = rebalance.missedSince {
             let mayVeto = rebalance.slotsWithVeto(synced, under: old, replica)
-            change.noteMissed(held.intersection(mayVeto), since: since)
+            change.noteMissed(moves.offered.intersection(mayVeto), since: since)
         }
         replica.publish(new)
-        if !lost.isEmpty, replica.store.isEmpty { replica.slots.disposed(of: .all) }
+        if !moves.lost.isEmpty, replica.store.isEmpty { replica.slots.disposed(of: .all) }
         if PlantedDefect.earlyCleanup.isPlanted {
-            effects.forgottenSlots = lost
-            replica.store.removeAll(in: lost)
+            effects.forgottenSlots = moves.lost
+            replica.store.removeAll(in: moves.lost)
         }
-        let whole = gained.filter { !change.isHeldElsewhere($0) || PlantedDefect.prematureSettling.isPlanted }
-        replica.slots.settle(SlotSet(whole))
+        replica.slots.settle(moves.heldByNobody)
         // Members learn of a death at different times, so a handoff may be complete before this node has the placement. It has to
         // count, because no poll ends the wait while a member is dead.
         replica.slots.settle(
             replica.slots.takeReceivedEarly(placedAs: new.table.fingerprint, at: now.instant)
-                .intersection(SlotSet(gained)))
-        if !new.hasSameHosts(as: old) { beginSettling(at: now.instant) }
+                .intersection(moves.gained))
+        if haveHostsChanged { beginSettling(at: now.instant) }
         effects.ownership = new
         change.forgetMissedOfFormerOwners()
         if !hasLeft {
             effects.wokenOutboxes += change.enqueueHandoffs(
-                of: held, strays: strays, isLarge: isLarge, postponedUntil: now.instant + Self.postponement,
+                of: moves.offered, strays: moves.strays, isLarge: isLarge,
+                postponedUntil: now.instant + Self.postponement,
                 returnDueAt: restart == .ofPeer ? now.instant + Self.restartTime : nil)
             effects.wokenOutboxes += change.enqueueComparisons(after: failed)
         }
-        let regained = replica.slots.lapsedSlots.intersection(SlotSet(gained))
+        let regained = replica.slots.lapsedSlots.intersection(moves.gained)
         if !regained.isEmpty { effects.wokenOutboxes += new.enqueue(new.shares(of: regained), for: .doubt) }
-        ownedRecently.formUnion(strays.union(new.localSlots))
         // This must follow the publication, because writes go on entering the former outboxes until then.
         effects.wokenOutboxes += change.rerouteChanges() + change.rerouteCarried(by: replica, at: now.wall)
         if new.hosts.count > 1, exchange(&hasDiscardedAll, with: false) { unsettleEverything(at: now) }
@@ -287,7 +273,7 @@ struct Handoff: Sendable {
             effects.wokenOutboxes += ownership.enqueue(ownership.shares(of: slots), for: .doubt)
         }
         guard slotCleanup.isDelivered(by: outboxes, at: now.instant) else { return }
-        ownedRecently = ownership.localSlots
+        memory.ownedRecently = ownership.localSlots
         replica.slots.endLapse(of: ownership.localSlots)
         slotCleanup.remove(at: now.instant, lookingAgainAfter: configuration.cleanupInterval)
     }
@@ -295,7 +281,8 @@ struct Handoff: Sendable {
     func checkInvariants() {
         precondition(beganAt <= phaseEndsAt, "settling ends before it begins")
         precondition(
-            replica.ownership.localSlots.subtracting(ownedRecently).isEmpty, "a slot would not be handed over"
+            replica.ownership.localSlots.subtracting(memory.ownedRecently).isEmpty,
+            "a slot would not be handed over"
         )
     }
 
@@ -315,6 +302,8 @@ struct Handoff: Sendable {
 
     /// The slots in which this node has entries before its `first` placement; none if it is alone, or has too many to tell quickly.
     private func slotsFilled(before first: Ownership, at wall: WallTime) -> SlotSet {
+        if PlantedDefect.keptEarlyEntries.isPlanted { return SlotSet() }
+        if PlantedDefect.eagerJoiner.isPlanted { return first.localSlots }
         guard first.table.members.count > 1, replica.store.prepareDigests(entryBudget: 100_000, at: wall)
         else { return SlotSet() }
         return replica.store.digests(asOf: WallTime(milliseconds: 0)).filled(among: .all)
