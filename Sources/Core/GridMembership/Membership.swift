@@ -197,6 +197,9 @@ extension Membership {
     /// Whether the node may act as a member: it has found the cluster or is the first of it.
     package var isJoined: Bool { seeds.isJoined }
 
+    /// The seeds at which ``findStrangers()`` has never found a member, including host names that do not resolve.
+    package var unansweredSeeds: [NodeAddress] { seeds.unanswered }
+
     /// Until when a node that has started waits for its seeds.
     package var founderGraceEndsAt: Instant { seeds.graceEndsAt }
 

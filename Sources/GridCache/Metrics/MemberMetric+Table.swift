@@ -30,6 +30,10 @@ extension MemberMetric {
             "Further members that this node must see before it is first ready; see min_initial_members."
         ) { .count($0.cache.awaitedMemberCount) },
         MemberMetric(
+            .gauge, "gridcache_missing_replicas",
+            "Replicas that every key lacks because too few members remain after failures."
+        ) { .count($0.replicas.missingCount) },
+        MemberMetric(
             .gauge, "gridcache_health_score",
             "Local health score from 0 (healthy) to 8; rises when this node misses replies."
         ) { .count($0.cache.healthScore) },

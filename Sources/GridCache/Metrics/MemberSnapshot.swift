@@ -3,11 +3,13 @@ package import GridSnapshot
 /// What the metrics of a member are read from, as of one moment.
 package struct MemberSnapshot: Sendable {
     package var members: [GridCache.Member]
+    package var replicas: ReplicaCensus
     package var cache: GridCache.Statistics
     package var snapshots: SnapshotStatistics
 
     package init(of cache: GridCache) {
         members = cache.members
+        replicas = ReplicaCensus(of: cache)
         self.cache = cache.statistics
         snapshots = cache.snapshots.service?.statistics ?? SnapshotStatistics()
     }

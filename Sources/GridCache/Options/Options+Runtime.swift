@@ -55,6 +55,8 @@ extension GridCache.Options {
             settings: SharedSettings(settings.placement, store))
         var member = settings.nodeConfiguration(identity: identity)
         member.zone = zone
+        // Nobody needs to reach a member that owns nothing.
+        member.checksAddress = bind != address && member.weight > 0
         var configuration = RuntimeConfiguration(
             node: member, store: store, bindAddress: bind,
             loopCount: ioThreadCount == 0 ? EventLoopGroup.coreCount : ioThreadCount)

@@ -152,7 +152,7 @@ struct Daemon {
                 log.write(LogEvent(heldDown: member))
             case .started, .ready, .changed, .clockCorrected, .keptOut, .refused, .distrusted, .foreign,
                 .crowded,
-                .notAccepted,
+                .notAccepted, .misaddressed,
                 .traced, .troubled, .unfinished, .lacksCopies, .uncompared, .snapshot:
                 eventLog.write(reported)
             }

@@ -46,7 +46,7 @@ struct Diagnosis {
                     remedy: "Upgrade it, or ask another one.")
             ]
         }
-        return membership + differences + layout + memory + upkeep
+        return joining + membership + differences + layout + memory + upkeep
     }
 
     var text: String {
@@ -73,12 +73,45 @@ struct Diagnosis {
 
     private var replicaCount: Int { cluster["replica_count"].count }
 
+    /// What keeps the node that is asked, or others, from being found.
+    private var joining: [Finding] {
+        var findings: [Finding] = []
+        if cluster["is_ready"].text == "false" {
+            findings.append(
+                Finding(
+                    check: "ready", problem: "This node is not ready: \(cluster["obstacle"].text).",
+                    remedy: "Stop no other node until it is; its log has the details."))
+        }
+        let seeds = cluster["unanswered_seeds"].items.map(\.text.quotedForMessage)
+        if !seeds.isEmpty {
+            findings.append(
+                Finding(
+                    check: "seeds",
+                    problem: "No member has been found at the seeds \(seeds.joined(separator: ", ")).",
+                    remedy:
+                        "Start them, or correct seed_addrs; a node that runs there may serve apart from this cluster."
+                ))
+        }
+        let misaddressed = Set(
+            members.filter { $0["is_address_wrong"].text == "true" }.map { $0["name"].text })
+        return findings
+            + cluster["members"].items.filter { misaddressed.contains($0["name"].text) }.map {
+                Finding(
+                    check: "addresses",
+                    problem:
+                        "\($0["name"].text.quotedForMessage) cannot reach itself at its address \($0["address"].text.quotedForMessage).",
+                    remedy:
+                        "Set its local_address to an address of its host; clients that are sent there fail.")
+            }
+    }
+
     private var membership: [Finding] {
         let (all, asked) = (cluster["members"].items, load["members"].items)
         let absent =
             Self.finding(
                 "members", "Dead", all.filter { $0["state"].text == "dead" },
-                "Restart them, or run 'gridctl forget NAME' for one that will not return.")
+                "Restart them. Run 'gridctl forget NAME' only for one that is gone for good, and not just cut off."
+            )
             + Self.finding(
                 "members", "Quarantined after repeated failures",
                 all.filter { $0["state"].text == "alive" && $0["is_on_trial"].text == "true" },

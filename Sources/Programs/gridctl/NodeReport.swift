@@ -36,7 +36,10 @@ enum NodeReport {
     private static func sync(_ report: DocumentNode) -> String {
         let (owned, synced) = (report["owned_slots"].count, report["synced_slots"].count)
         let progress = "\(synced) of \(owned) slot replicas synced"
-        guard report["is_complete"].text != "true" else { return progress }
+        guard report["is_complete"].text != "true" else {
+            let (count, wanted) = (report["replicas"].count, report["replica_count"].count)
+            return progress + (count < wanted ? "; each key has \(count) of \(wanted) replicas" : "")
+        }
         let obstacles = report["obstacles"].items.map(\.text)
         guard let first = obstacles.first else {
             return "unknown: this node is too old to tell for the cluster"

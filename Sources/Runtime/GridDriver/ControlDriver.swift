@@ -4,6 +4,7 @@ import GridIdentity
 import GridLink
 import GridMembership
 import GridNode
+import GridPlacement
 import GridReplication
 import GridRuntime
 import GridStore
@@ -138,7 +139,10 @@ final class ControlDriver: @unchecked Sendable {
     /// Makes the transport for one state machine; call it on the thread of `loop`, which may be any loop.
     func makeTransport(on loop: EventLoop, connectTimeout: Duration) -> LinkTransport {
         let transport = LinkTransport(runtime.carrier, on: loop, connectTimeout: connectTimeout)
-        transport.onReport = { [observer] in observer(.troubled($0)) }
+        transport.onReport = { [observer, own = configuration.identity.address] report in
+            // The address check has an event of its own.
+            if report.address != own { observer(.troubled(report)) }
+        }
         transport.onDistrust = { [observer] in observer(.distrusted($0)) }
         transport.onForeignPeer = { [observer] in observer(.foreign($0)) }
         return transport
@@ -154,7 +158,10 @@ final class ControlDriver: @unchecked Sendable {
             guard let self else { return }
             loop.submit { self.route(peer, connection) }
         }
-        acceptor.onRefusal = { [weak self] stranger in self?.refused(.refused(stranger)) }
+        acceptor.onRefusal = { [weak self] stranger in
+            // That is how the address check succeeds. A seed that is this node is reported by the end that dials.
+            if stranger.refusal != .sameNode { self?.refused(.refused(stranger)) }
+        }
         acceptor.onDistrust = { [weak self] stranger in self?.refused(.distrusted(stranger)) }
         acceptor.onCrowd = { [weak self] address in self?.refused(.crowded(address)) }
         return acceptor
@@ -308,7 +315,7 @@ final class ControlDriver: @unchecked Sendable {
     private func publish() {
         guard let driver else { return }
         var overview = NodeOverview()
-        overview.refusal = self.overview.refusal
+        (overview.refusal, overview.addressProblem) = published.withLock { ($0.refusal, $0.addressProblem) }
         driver.inspect { node in
             overview.members = node.members
             overview.isReady = node.isReady && node.replica.snapshots.hold != .restoring
@@ -316,8 +323,9 @@ final class ControlDriver: @unchecked Sendable {
             publishedRevision = node.viewRevision
             overview.membership = node.membershipStatistics
             overview.condition = node.membershipCondition
+            overview.unansweredSeeds = node.unansweredSeeds
         }
-        initialMembers.note(liveCount: overview.liveMemberCount)
+        countInitialMembers(of: driver.inspect { $0.replica })
         overview.awaitedMemberCount = initialMembers.awaitedCount
         overview.isFindingMembers = driver.inspect { $0.isFindingMembers(at: loop.now) }
         let hasLeft = driver.inspect { $0.hasLeft }
@@ -333,14 +341,26 @@ final class ControlDriver: @unchecked Sendable {
         if hasLeft { reportLeft() }
     }
 
+    /// A member counts only once it is in the placement, and what the node had synced without it does not.
+    private func countInitialMembers(of replica: Replica) {
+        guard initialMembers.awaitedCount > 0 else { return }
+        initialMembers.note(liveCount: max(1, replica.ownership.table.members.count))
+        replica.slots.restartCatchUp()
+    }
+
     /// Publishes the counters, which change too often to be published at each change.
     private func publishStatistics() {
         guard let driver else { return }
         let (statistics, condition) = driver.inspect { ($0.membershipStatistics, $0.membershipCondition) }
         let refusal = driver.inspect { $0.refusal }
         if let refusal, overview.refusal == nil { observer(.keptOut(refusal)) }
+        let (addressProblem, unansweredSeeds) = driver.inspect { ($0.addressProblem, $0.unansweredSeeds) }
+        if let addressProblem, addressProblem != overview.addressProblem {
+            observer(.misaddressed(configuration.identity.address, addressProblem))
+        }
         let isFindingMembers = driver.inspect { $0.isFindingMembers(at: loop.now) }
         published.withLock { published in
+            (published.addressProblem, published.unansweredSeeds) = (addressProblem, unansweredSeeds)
             published.isFindingMembers = isFindingMembers
             published.refusal = refusal
             published.membership = statistics

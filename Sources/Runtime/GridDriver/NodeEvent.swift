@@ -38,6 +38,8 @@ package enum NodeEvent: Hashable, Sendable {
     case clockCorrected(by: Duration)
     /// The node stays unready instead of founding a cluster, because a seed refuses it.
     case keptOut(SeedRefusal)
+    /// The address that the node advertises does not lead to it.
+    case misaddressed(NodeAddress, AddressProblem)
     case snapshot(SnapshotEvent)
     /// The node cannot listen, and does not serve.
     case failed(SocketError)
@@ -71,6 +73,8 @@ package struct NodeOverview: Hashable, Sendable {
     package var members: [Member] = []
     package var isReady = false
     package var refusal: SeedRefusal?
+    package var addressProblem: AddressProblem?
+    package var unansweredSeeds: [NodeAddress] = []
     /// How many more members the node has to see before it first reports readiness; it serves meanwhile.
     package var awaitedMemberCount = 0
     /// Whether the node has just started, and seeds or members that it has not reached may yet answer.

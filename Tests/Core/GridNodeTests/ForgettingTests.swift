@@ -71,6 +71,31 @@ struct ForgettingTests {
         #expect(ids.contains(identity(0).node) && !ids.contains(identity(1).node))
     }
 
+    @Test("However many members are cut off, only the forgotten one begins anew", arguments: [16, 20])
+    func manyMissing(count: Int) {
+        let cluster = NodeCluster(count + 1)
+        cluster.startAll()
+        for number in 1...count { cluster.wire.stations[number].unreachable = [0] }
+        cluster.wire.stations[0].unreachable = Set(1...count)
+        cluster.wire.cut(0)
+        cluster.wire.advance(by: .seconds(90))
+
+        #expect(forget(count, in: cluster) == .done)
+        cluster.wire.advance(by: .seconds(40))
+        for station in cluster.wire.stations { station.unreachable = [] }
+        cluster.wire.advance(by: .seconds(60))
+
+        #expect((1...count).filter { cluster.wire.stations[$0].machine.id.epoch != 1 } == [count])
+    }
+
+    @Test("A missing member is spared also if it has restarted meanwhile")
+    func restarted() {
+        let loss = ForgottenMembers.Loss(
+            member: identity(0).node, at: WallTime(milliseconds: 0), awaited: [identity(1).node])
+
+        #expect([identity(1, epoch: 2), identity(2)].map { loss.mayAwait($0.node) } == [true, false])
+    }
+
     @Test("Nothing is taken that it sends before it knows")
     func entries() {
         let cluster = PlaneCluster(2)

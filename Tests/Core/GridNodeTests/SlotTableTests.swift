@@ -93,8 +93,22 @@ struct SlotTableTests {
             default: replica.slots.advance(by: .acceptRequests)
             }
             replica.slots.checkInvariants()
-            #expect(replica.slots.wasComplete || !wasComplete)
-            wasComplete = replica.slots.wasComplete
+            #expect(replica.slots.hasCaughtUp() || !wasComplete)
+            if replica.slots.ownedCount > 0 { wasComplete = replica.slots.hasCaughtUp() }
         }
+    }
+
+    @Test("Neither a handoff before the first placement nor the end of the wait passes for having all slots")
+    func catchingUp() throws {
+        let slot = SlotSet([try #require(large.localSlots.sorted.first)])
+
+        replica.slots.receivedWhole(slot, at: .zero)
+        replica.slots.publish(large)
+        replica.slots.settleEverything(except: slot)
+        #expect(replica.slots.hasCaughtUp() == false)
+
+        replica.slots.receivedWhole(slot, at: .zero)
+        replica.slots.unsettle(.all)
+        #expect(replica.slots.hasCaughtUp() == true)
     }
 }

@@ -45,17 +45,36 @@ struct LoadReportTests {
     func sync() async throws {
         let cluster = try TestCluster(zones: ["", "", "", ""])
         cluster.advance(by: .seconds(30))
-        #expect(SyncReport(rows: await LoadReport(of: cluster[0].cache).rows).obstacles == [])
+        #expect(await LoadReport(of: cluster[0].cache).sync.obstacles == [])
 
         cluster[3].crash()
 
         var isComplete = false
         for _ in 0..<600 where !isComplete {
-            isComplete = SyncReport(rows: await LoadReport(of: cluster[0].cache).rows).obstacles.isEmpty
+            isComplete = await LoadReport(of: cluster[0].cache).sync.obstacles.isEmpty
             if !isComplete { cluster.advance(by: .milliseconds(100)) }
         }
         #expect(isComplete)
         #expect((0..<3).reduce(0) { $0 + cluster[$1].cache.statistics.syncedSlotCount } == 2 * 16_384)
+    }
+
+    @Test("Too few members lack replicas only if others have failed")
+    func missingReplicas() async throws {
+        let cluster = try TestCluster(memberCount: 3)
+        cluster.advance(by: .seconds(30))
+        cluster[2].leave()
+        cluster.advance(by: .seconds(30))
+        let text = await LoadReport(of: cluster[0].cache).sync.document.jsonLine
+        #expect(text.contains(#""is_complete": true, "is_new": false, "replicas": 2, "replica_count": 3"#))
+
+        cluster[1].crash()
+        cluster.advance(by: .seconds(60))
+
+        #expect(
+            await LoadReport(of: cluster[0].cache).sync.obstacles == [
+                "each key has 1 of 3 replicas, because '\(cluster[1].cache.memberName)' has failed"
+            ])
+        #expect(MemberSnapshot(of: cluster[0].cache).replicas.missingCount == 1)
     }
 
     @Test("What a program says of itself reaches the other members")
@@ -88,7 +107,9 @@ struct LoadReportTests {
             LoadReport.Row(node: NodeID(name: $0, epoch: 1), zone: "east", answer: $1)
         }
 
-        let text = LoadReport(rows: rows, askedAt: WallTime(milliseconds: 0)).document.jsonLine
+        let text = LoadReport(
+            rows: rows, replicas: ReplicaCensus(of: [], wantedCount: 3), askedAt: WallTime(milliseconds: 0)
+        ).document.jsonLine
 
         #expect(text.contains(#""total": {"entries": 2,"#))
         #expect(text.contains(#"{"name": "c", "epoch": "1", "zone": "east", "status": "too_old"}"#))

@@ -1,79 +1,83 @@
+import GridCache
+import GridCacheTesting
+import GridDriver
 import GridIdentity
 import GridReplication
 import Testing
 
 @testable import GridAdmin
-@testable import GridCache
+@testable import GridNode
 
 @Suite("Readiness")
 struct ReadinessProbeTests {
-    private func statistics(isReady: Bool, owned: Int, settled: Int) -> GridCache.Statistics {
-        var statistics = GridCache.Statistics()
-        statistics.isReady = isReady
-        statistics.ownedSlotCount = owned
-        statistics.syncedSlotCount = settled
-        return statistics
+    private let probe = ReadinessProbe()
+
+    private func obstacle(_ change: (inout NodeOverview) -> Void) throws -> String? {
+        var overview = NodeOverview()
+        change(&overview)
+        return Readiness.obstacleToJoining(in: overview, at: try #require(NodeAddress("10.0.0.2:7946")))
     }
 
     @Test("A node is ready once it has received what it owns, and stays so when it is to own more")
-    func synchronisation() {
-        let probe = ReadinessProbe()
+    func synchronisation() async throws {
+        let cluster = try TestCluster(zones: ["", "", ""])
+        cluster.advance(by: .seconds(30))
+        let cache = cluster[0].cache
+        #expect(await probe.obstacle(of: cache) == nil)
 
+        cache.replica.slots.unsettle(.all)
+        #expect(await probe.obstacle(of: cache) == nil)
+
+        cache.replica.slots.restartCatchUp()
         #expect(
-            probe.obstacle(statistics(isReady: false, owned: 0, settled: 0))
-                == "the node has not joined its cluster yet")
-        #expect(
-            probe.obstacle(statistics(isReady: true, owned: 9, settled: 4))
-                == "the node has synced 4 of its 9 slots")
-        #expect(probe.obstacle(statistics(isReady: true, owned: 9, settled: 9)) == nil)
-        #expect(probe.obstacle(statistics(isReady: true, owned: 99, settled: 9)) == nil)
+            await probe.obstacle(of: cache)
+                == "the node has synced 0 of its \(cache.statistics.ownedSlotCount) slots")
     }
 
     @Test("A node that ends is not ready")
-    func end() {
-        let probe = ReadinessProbe()
+    func end() async throws {
+        let cluster = try TestCluster(memberCount: 1)
         probe.announceEnd()
 
-        #expect(
-            probe.obstacle(statistics(isReady: true, owned: 9, settled: 9)) == "the node is shutting down")
+        #expect(await probe.obstacle(of: cluster[0].cache) == "the node is shutting down")
     }
 
     @Test("Members that start together do not wait for what nobody has")
     func newCluster() {
-        func syncStatus(wasSynced: Bool) -> MemberSyncStatus {
-            MemberSyncStatus(
-                node: NodeID(name: "a", epoch: 1),
-                syncStatus: SyncStatus(
-                    placement: 1, ownedSlotCount: 9, syncedSlotCount: 0, wasSynced: wasSynced))
+        let statuses = [false, true].map {
+            SyncStatus(placement: 1, ownedSlotCount: 9, syncedSlotCount: 0, wasSynced: $0)
         }
-        let (probe, waiting) = (ReadinessProbe(), statistics(isReady: true, owned: 9, settled: 0))
 
-        probe.note(nil)
-        probe.note([syncStatus(wasSynced: false), syncStatus(wasSynced: true)])
-        #expect(probe.obstacle(waiting) == "the node has synced 0 of its 9 slots")
-
-        probe.note([syncStatus(wasSynced: false), syncStatus(wasSynced: false)])
-        #expect(probe.obstacle(waiting) == nil)
+        #expect(
+            [nil, statuses, [statuses[0], statuses[0]]].map(Readiness.isNewCluster) == [false, false, true])
     }
 
     @Test("A drained node is not ready until it is taken back")
-    func drained() {
-        let probe = ReadinessProbe()
+    func drained() async throws {
+        let cluster = try TestCluster(memberCount: 1)
         probe.isDrained = true
-        #expect(probe.obstacle(statistics(isReady: true, owned: 9, settled: 9)) == "the node is drained")
+        #expect(await probe.obstacle(of: cluster[0].cache) == "the node is drained")
 
         probe.isDrained = false
-        #expect(probe.obstacle(statistics(isReady: true, owned: 9, settled: 9)) == nil)
+        #expect(await probe.obstacle(of: cluster[0].cache) == nil)
     }
 
     @Test("A node that awaits members is not ready, and says how many it sees")
-    func initialMembers() {
-        var statistics = statistics(isReady: true, owned: 9, settled: 9)
-        statistics.liveMemberCount = 1
-        statistics.awaitedMemberCount = 2
+    func initialMembers() throws {
+        let members = try TestCluster(memberCount: 1)[0].cache.host.overview.members
 
+        #expect(try obstacle { _ in } == "the node has not joined its cluster yet")
         #expect(
-            ReadinessProbe().obstacle(statistics)
+            try obstacle { ($0.isReady, $0.members, $0.awaitedMemberCount) = (true, members, 2) }
                 == "the node sees 1 of the 3 members that min_initial_members requires")
+    }
+
+    @Test("An address that is taken keeps a node unready, and one that it cannot reach does not")
+    func addresses() throws {
+        #expect(try obstacle { ($0.isReady, $0.addressProblem) = (true, .unreachable) } == nil)
+        #expect(
+            try obstacle { $0.addressProblem = .taken(by: NodeID(name: "b", epoch: 1)) }
+                == "another process, 'b', answers at this node's address 10.0.0.2:7946; correct local_address"
+        )
     }
 }

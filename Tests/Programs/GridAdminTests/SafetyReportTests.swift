@@ -52,6 +52,19 @@ struct SafetyReportTests {
             ])
     }
 
+    @Test("A member that owns nothing cannot take over")
+    func guest() async throws {
+        var guest = GridCache.Options()
+        guest.weight = 0
+        let cluster = try TestCluster(members: [GridCache.Options(), guest])
+        cluster.advance(by: .seconds(30))
+
+        #expect(
+            await obstacles(toStopping: 0, of: cluster) == [
+                "this is the only member: its entries would be lost"
+            ])
+    }
+
     @Test("Each reason is named with the member that it comes from")
     func reasons() throws {
         let cluster = try TestCluster(memberCount: 3, seed: 1)

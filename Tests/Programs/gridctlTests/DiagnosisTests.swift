@@ -16,14 +16,14 @@ struct DiagnosisTests {
 
     /// Three members with two copies; `all` changes each of them, and `last` the third.
     private func diagnosis(
-        all: [String: String] = [:], last: [String: String] = [:], evictionCount: Int = 0
+        all: [String: String] = [:], last: [String: String] = [:], evictionCount: Int = 0, node: String = ""
     ) throws -> Diagnosis {
         let members = ["a", "b", "c"].map { name in
             let fields = Self.healthy.merging(all) { $1 }.merging(name == "c" ? last : [:]) { $1 }
             return "{name: \(name), weight: 1, " + fields.map { "\($0): \($1)" }.joined(separator: ", ") + "}"
         }
         let text = """
-            {node: a, replica_count: 2, now_ms: 1000, sync: {is_complete: true}, total: {evictions: \(evictionCount)},
+            {\(node) node: a, replica_count: 2, now_ms: 1000, sync: {is_complete: true}, total: {evictions: \(evictionCount)},
              members: [\(members.joined(separator: ", "))]}
             """
         let document = try DocumentReader.read(Array(text.utf8), fileName: "answer")
@@ -41,13 +41,24 @@ struct DiagnosisTests {
             ("memory_limit_bytes", "\(500 << 20)", "memory"), ("can_take_over", "false", "memory"),
             ("estimated_leave_seconds", "61", "leave"), ("clock_offset_ms", "-300", "clocks"),
             ("certificate_expires_at_ms", "86400000", "certificates"),
-            ("is_snapshot_failing", "true", "snapshots"),
+            ("is_snapshot_failing", "true", "snapshots"), ("is_address_wrong", "true", "addresses"),
         ])
     func trouble(field: String, value: String, check: String) throws {
         let findings = try diagnosis(last: [field: value]).findings
 
         #expect(findings.map(\.check) == [check])
         #expect(findings.first?.problem.contains("'c'") == true)
+    }
+
+    @Test("A node that is not ready, or whose seed has never answered, does not pass")
+    func joining() throws {
+        let node = "is_ready: false, obstacle: it is syncing, unanswered_seeds: ['10.0.0.33:7946'],"
+
+        #expect(
+            try diagnosis(node: node).findings.map(\.problem) == [
+                "This node is not ready: it is syncing.",
+                "No member has been found at the seeds '10.0.0.33:7946'.",
+            ])
     }
 
     @Test("Zones are compared by their memory, and a member without one is named")

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from Tests.System.faults.trial import Trial, Variant
 from Tests.System.rig.cluster import Cluster
-from Tests.System.rig.network import Sandbox
+from Tests.System.rig.network import Network, Sandbox
 from Tests.System.rig.node import Node
 from Tests.System.rig.resp import RESPClient
 
@@ -35,6 +35,10 @@ class Stage(ExitStack):
     def trial(self, transport: str) -> Trial:
         """Five hosts with a network between them, as in the fault suite."""
         return Trial(self._sandbox, self.binaries, Variant(transport, "room", self._seed))
+
+    def network(self, names: Sequence[str]) -> Network:
+        """A host for each name."""
+        return self.enter_context(self._sandbox.network(names))
 
     def client(self, node: Node) -> RESPClient:
         return self.enter_context(closing(node.resp()))

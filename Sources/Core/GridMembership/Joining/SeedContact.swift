@@ -12,6 +12,8 @@ struct SeedContact {
         var targets: [NodeAddress]
         /// Whether a member was ever known there.
         var isMet = false
+        /// Whether its host name last resolved to this node's address and no other.
+        var isOnlyThisNode = false
         /// Whether the seed comes from discovery rather than the configuration, and so may be withdrawn.
         var isDiscovered = false
 
@@ -113,7 +115,9 @@ struct SeedContact {
     ) {
         guard isStarted else { return }
         let others = targets.filter { $0 != context.local.address }
-        for index in seeds.indices where seeds[index].address == seed { seeds[index].targets = others }
+        for index in seeds.indices where seeds[index].address == seed {
+            (seeds[index].targets, seeds[index].isOnlyThisNode) = (others, others.isEmpty && !targets.isEmpty)
+        }
         // If a live member advertises the host name itself as its address, the name leads to no other member.
         guard nextAttempt != nil || context.table.livePlace(at: seed) == nil else { return }
         // A node that is still joining also asks the members that have contacted it first.
@@ -140,6 +144,9 @@ struct SeedContact {
         }
         return seeds.filter { !$0.isMet && !$0.targets.isEmpty }.map(\.address)
     }
+
+    /// The seeds at which ``findStrangers(in:)`` has never found a member, including host names that do not resolve.
+    var unanswered: [NodeAddress] { seeds.filter { !$0.isMet && !$0.isOnlyThisNode }.map(\.address) }
 
     // MARK: Reconnecting
 

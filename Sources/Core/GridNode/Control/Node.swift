@@ -47,6 +47,8 @@ package struct Node: ~Copyable, LinkOwner {
         static let keyEvents: UInt8 = 24
         /// The ``ForgottenMembers``.
         static let forgotten: UInt8 = 25
+        /// Empty, and ignored: the ``AddressCheck`` needs only the handshake.
+        static let addressCheck: UInt8 = 26
     }
 
     /// The time within which all members that can reach each other hear that a member is forgotten.
@@ -68,6 +70,7 @@ package struct Node: ~Copyable, LinkOwner {
     private var settingGossip = SettingGossip()
     private var forgottenGossip = ToldLinks<UInt64>()
     private var refusals = SeedRefusals()
+    private var addressCheck = AddressCheck()
     /// The incarnation with which this node last contradicted a rumour about itself.
     private var spokenUpAs: UInt64 = 0
     /// The membership's capability revision when it was last read; a change can turn a member into a guest.
@@ -116,7 +119,7 @@ package struct Node: ~Copyable, LinkOwner {
             var next = min(membership.nextDeadline ?? .distantFuture, links.nextDeadline ?? .distantFuture)
             next = min(next, schedule.dueAt ?? .distantFuture)
             next = min(next, departure?.nextLookAt ?? .distantFuture)
-            next = min(next, checks.nextRoundAt ?? .distantFuture)
+            next = min(next, min(checks.nextRoundAt ?? .distantFuture, addressCheck.dueAt))
             next = min(next, min(handoff.nextDeadline, tombstones.nextDeadline))
             return next == .distantFuture ? nil : next
         }
@@ -145,6 +148,10 @@ package struct Node: ~Copyable, LinkOwner {
     package var refusal: SeedRefusal? {
         isReady || !membership.isJoined || membership.liveMemberCount > 1 ? nil : refusals.first
     }
+
+    package var addressProblem: AddressProblem? { addressCheck.problem }
+
+    package var unansweredSeeds: [NodeAddress] { membership.unansweredSeeds }
 
     /// Whether the slots are about to be placed anew: a few milliseconds of work, more with many members.
     package func isPlacementDue(at now: Instant) -> Bool { schedule.dueAt.map { $0 <= now } ?? false }
@@ -178,6 +185,18 @@ package struct Node: ~Copyable, LinkOwner {
 
     /// Begins to look for the cluster.
     package mutating func start(seeds: [NodeAddress], at now: Moment, into effects: inout NodeEffects) {
+        guard configuration.checksAddress else { return join(through: seeds, at: now, into: &effects) }
+        addressCheck.begin(holding: seeds, at: now.instant)
+    }
+
+    private mutating func joinIfAddressIsChecked(at now: Moment, into effects: inout NodeEffects) {
+        replica.program.isAddressWrong = addressCheck.problem != nil
+        guard departure == nil, let seeds = addressCheck.releaseSeeds() else { return }
+        join(through: seeds, at: now, into: &effects)
+    }
+
+    private mutating func join(through seeds: [NodeAddress], at now: Moment, into effects: inout NodeEffects)
+    {
         membership.start(seeds: seeds, at: now.instant, into: &membershipEffects)
         perform(at: now, into: &effects)
         // The first node of a cluster has nobody to wait for.
@@ -250,7 +269,11 @@ package struct Node: ~Copyable, LinkOwner {
             return .unsupported
         }
         let wall = replica.followClock(at: now)
-        let awaited = tombstones.missingMembers(at: wall).filter { $0 != member }
+        // A new process is told of only some missing members, but its view has all of them.
+        let absent = members.filter { ($0.state.isDead || $0.state == .suspect) && !$0.wantsNoSlots }.map(
+            \.id)
+        let awaited = (absent + tombstones.missingMembers(at: wall).filter { !absent.contains($0) })
+            .filter { [replica] in $0 != member && !replica.forgotten.contains($0) }
         noteForgotten([.init(member: member, at: wall, awaited: awaited)], at: now, into: &effects)
         return .done
     }
@@ -267,7 +290,7 @@ package struct Node: ~Copyable, LinkOwner {
         let isTainted = added.contains {
             $0.member == id
                 || ownership.table.index(of: $0.member) != nil && $0.at + Self.forgettingTime < now.wall
-                    && !$0.awaited.contains(id)
+                    && !$0.mayAwait(id)
         }
         guard isTainted else { return }
         handoff.beginAnew(at: now, into: &effects)
@@ -280,6 +303,10 @@ package struct Node: ~Copyable, LinkOwner {
         membership.reachedDeadline(at: now.instant, into: &membershipEffects)
         for lost in links.superviseLinks(at: now.instant, into: &effects.links) {
             linkWasLost(lost, at: now, into: &effects)
+        }
+        if addressCheck.dueAt <= now.instant {
+            addressCheck.reachedDeadline(through: &links, at: now.instant, into: &effects.links)
+            joinIfAddressIsChecked(at: now, into: &effects)
         }
         perform(at: now, into: &effects)
         // A node that is not ready yet makes its first placement without waiting for further deaths.
@@ -314,6 +341,7 @@ package struct Node: ~Copyable, LinkOwner {
     package mutating func receiveMessage(
         kind: UInt8, _ payload: Span<UInt8>, on link: LinkID, at now: Moment, into effects: inout NodeEffects
     ) throws(WireError) {
+        guard !addressCheck.delaysJoin else { return }
         var reader = WireReader(payload)
         switch kind {
         case MessageKind.membership:
@@ -387,6 +415,7 @@ package struct Node: ~Copyable, LinkOwner {
     }
 
     package mutating func linkWasLost(_ lost: LostLink, at now: Moment, into effects: inout NodeEffects) {
+        if addressCheck.take(lost, at: now.instant) { return joinIfAddressIsChecked(at: now, into: &effects) }
         if !isReady { refusals.note(lost) }
         // A member that refuses the handshake is alive, and a timeout or a missing route may be the network's fault. So only a
         // reset counts as a sign that the process is gone.
@@ -400,7 +429,7 @@ package struct Node: ~Copyable, LinkOwner {
 
     /// Reports a refusal that only the transport knows of.
     package mutating func noteRefusal(_ reason: SeedRefusal.Reason, by address: NodeAddress) {
-        if !isReady { refusals.note(reason, by: address) }
+        if !isReady, address != links.local.address { refusals.note(reason, by: address) }
     }
 
     /// Reports where the host name of a seed was found; nowhere if the search failed.
@@ -530,7 +559,8 @@ package struct Node: ~Copyable, LinkOwner {
         }
         if !new.hasSameHosts(as: replica.ownership) { checks.ownershipChanged(at: now.instant) }
         handoff.publish(
-            new, hasLeft: departure?.isAnnounced == true, for: placer.restart, at: now, into: &effects)
+            new, hasLeft: departure?.isAnnounced == true, for: placer.restart, merging: placer.merge, at: now,
+            into: &effects)
         if departure == nil, !membership.isHeldDown { handoff.hurryCleanup(at: now.instant) }
         tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
         tombstones.ownershipChanged(to: new, at: now.instant)

@@ -11,6 +11,8 @@ package struct NodeConfiguration: Hashable, Sendable {
     package var zone = ""
     /// How large a share of the keys the node takes, relative to the others.
     package var weight: UInt16 = 1
+    /// Whether the node connects to its own address before it joins, because it listens at another one.
+    package var checksAddress = false
     package var membership = MembershipConfiguration()
     package var placement = PlacementConfiguration()
     package var dataPlane = DataPlaneConfiguration()

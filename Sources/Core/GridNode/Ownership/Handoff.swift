@@ -66,7 +66,8 @@ struct Handoff: Sendable {
     ///
     /// A node that `hasLeft` hands off no more slots: it no longer receives their changes, so its copies may be outdated.
     mutating func publish(
-        _ new: Ownership, hasLeft: Bool, for restart: Restart? = nil, at now: Moment,
+        _ new: Ownership, hasLeft: Bool, for restart: Restart? = nil, merging merge: ClusterMerge? = nil,
+        at now: Moment,
         into effects: inout NodeEffects
     ) {
         let old = replica.ownership
@@ -93,13 +94,13 @@ struct Handoff: Sendable {
             let mayVeto = rebalance.slotsWithVeto(synced, under: old, replica)
             change.noteMissed(moves.offered.intersection(mayVeto), since: since)
         }
-        replica.publish(new)
+        if let merge { adopt(new, after: merge, at: now) } else { replica.publish(new) }
         if !moves.lost.isEmpty, replica.store.isEmpty { replica.slots.disposed(of: .all) }
         if PlantedDefect.earlyCleanup.isPlanted {
             effects.forgottenSlots = moves.lost
             replica.store.removeAll(in: moves.lost)
         }
-        replica.slots.settle(moves.heldByNobody)
+        if merge == nil { replica.slots.settle(moves.heldByNobody) }
         // Members learn of a death at different times, so a handoff may be complete before this node has the placement. It has to
         // count, because no poll ends the wait while a member is dead.
         replica.slots.settle(
@@ -121,6 +122,17 @@ struct Handoff: Sendable {
         effects.wokenOutboxes += change.rerouteChanges() + change.rerouteCarried(by: replica, at: now.wall)
         if new.hosts.count > 1, exchange(&hasDiscardedAll, with: false) { unsettleEverything(at: now) }
         poll = HandoffPoll(new, at: now.instant)
+    }
+
+    /// Publishes an ownership under which all slots are syncing, except those that the other side has handed off already.
+    private mutating func adopt(_ new: Ownership, after merge: ClusterMerge, at now: Moment) {
+        let received = replica.slots.takeReceivedEarly(placedAs: new.table.fingerprint, at: now.instant)
+        // Data planes use the ownership at once, and must not trust a miss under it.
+        replica.slots.unsettle(.all)
+        if merge == .onSmallerSide { replica.slots.restartCatchUp() }
+        replica.publish(new)
+        unsettleEverything(at: now)
+        replica.slots.settle(received)
     }
 
     /// Returns all slots to syncing, so that a miss asks other members until they have had time to send what this node missed.
@@ -217,7 +229,7 @@ struct Handoff: Sendable {
         let isOver =
             !isSettling || unheard.isEmpty
             || now.instant.elapsed(since: max(beganAt, quietAt)) >= Self.longestSettlingTime
-        replica.slots.settleEverything(except: unheard, isOver: isOver)
+        replica.slots.settleEverything(except: unheard)
         guard isOver else { return phase = .settling(until: nextCall) }
         rollCall.stop()
         // A member reports its delivery only when it is asked.

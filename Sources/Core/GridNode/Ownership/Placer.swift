@@ -19,6 +19,8 @@ struct Placer: Sendable {
     private(set) var outboxes: [Outbox] = []
     /// The restart that the latest placement is due to.
     private(set) var restart: Restart?
+    /// The merge that the latest placement is due to.
+    private(set) var merge: ClusterMerge?
 
     private let replica: Replica
     private let configuration: NodeConfiguration
@@ -28,6 +30,8 @@ struct Placer: Sendable {
     private var leavers: [NodeID] = []
     /// Those of them that restart, and so leave without a handoff; this node can be one.
     private var restarters: [NodeID] = []
+    /// Whether a seed had not answered when the slots were placed.
+    private var missedSeeds = false
     /// Owners that died or left, and since when.
     private var absences: [(member: NodeID, since: HybridTimestamp)] = []
 
@@ -83,11 +87,15 @@ struct Placer: Sendable {
             return outbox(for: live[index], formerly: formerIndexes[index].flatMap { old.outboxes[Int($0)] })
         }
         outboxes = boxes.compactMap { $0 }
+        merge = merge(from: old, meeting: live, as: own)
+        missedSeeds = !membership.unansweredSeeds.isEmpty
+        // After a merge the node knows as little of the slots' former owners as one that joins.
+        let former = merge == nil ? old.table : .empty
         let crashCount = old.crashCount + crashedCount(from: old, to: table)
         func ownership(keeping kept: Ownership?) -> Ownership {
             Ownership(
                 table: table, localIndex: localIndex, addresses: live.map(\.address), outboxes: boxes,
-                former: old.table, placedAt: kept?.placedAt ?? stamp,
+                former: former, placedAt: kept?.placedAt ?? stamp,
                 placedInstant: kept?.placedInstant ?? now.instant, ordering: ordering,
                 capabilities: live.map(\.capabilities), formerProximity: old.proximity,
                 crashCount: crashCount,
@@ -132,6 +140,18 @@ struct Placer: Sendable {
         precondition(
             outboxes.elementsEqual(replica.ownership.outboxes.compactMap { $0 }, by: ===),
             "outboxes are not published")
+    }
+
+    /// A member that returns after it was declared dead is no newcomer: it syncs again when it refutes its death.
+    private func merge(from old: Ownership, meeting live: [Member], as own: NodeID) -> ClusterMerge? {
+        guard old.localIndex != nil else { return nil }
+        let newcomers = live.filter { member in
+            !member.wantsNoSlots && member.id != own && old.table.index(of: member.id) == nil
+                && !absences.contains { $0.member == member.id }
+        }
+        return ClusterMerge(
+            of: own, among: old.nodes(old.hosts), meeting: newcomers.map(\.id), missedSeeds: missedSeeds,
+            latest: replica.clock.latest.wall)
     }
 
     private func restart(from old: Ownership, to new: Ownership, isLeaving: Bool) -> Restart? {

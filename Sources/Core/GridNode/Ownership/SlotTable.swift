@@ -23,11 +23,6 @@ package struct SlotTable: ~Copyable, Sendable {
         case draining
     }
 
-    /// The furthest that this node has ever got in syncing its slots; it only advances.
-    private enum Progress: UInt8 {
-        case none, someSynced, complete
-    }
-
     /// The slots that are syncing or serving, while this node answers for them.
     let owned = AtomicSlotSet()
 
@@ -46,7 +41,9 @@ package struct SlotTable: ~Copyable, Sendable {
     /// The slots that were received completely under a placement that this node has yet to make, and since when.
     private let early = Locked((slots: SlotSet(), placement: UInt64(0), since: Instant.zero))
     private let stage = Atomic(Lifecycle.serving)
-    private let progress = Atomic(Progress.none.rawValue)
+    private let everSynced = Atomic(false)
+    /// Changes only under the lock of ``published``.
+    private let caughtUp = Atomic(false)
     private let memberCount = Atomic(0)
     private let hasStrays = Atomic(false)
     private let latestHandoff = Atomic<UInt64>(0)
@@ -99,10 +96,14 @@ package struct SlotTable: ~Copyable, Sendable {
     }
 
     /// Whether this node has ever had a synced slot.
-    var wasSynced: Bool { progress.load(ordering: .relaxed) != Progress.none.rawValue }
+    var wasSynced: Bool { everSynced.load(ordering: .relaxed) }
 
-    /// Whether this node ever had everything that others held of the slots that it owned.
-    package var wasComplete: Bool { progress.load(ordering: .relaxed) == Progress.complete.rawValue }
+    /// Whether this node has had all its slots synced at once, now or earlier; only a merge of clusters takes that back.
+    ///
+    /// - Precondition: the node has placed the slots.
+    package func hasCaughtUp() -> Bool {
+        caughtUp.load(ordering: .relaxed) || published.withLock { _ in noteProgress() || ownedCount == 0 }
+    }
 
     /// When a peer last sent whole slots, even if they were refused; it tells the control plane that a handoff is in progress.
     package var latestHandoffAt: Instant { Instant(nanoseconds: latestHandoff.load(ordering: .relaxed)) }
@@ -155,15 +156,19 @@ package struct SlotTable: ~Copyable, Sendable {
     func settle(_ slots: SlotSet) {
         guard !slots.isEmpty else { return }
         published.withLock { _ in serve(owned.intersection(slots)) }
-        reach(.someSynced)
     }
 
-    /// Marks every owned slot as synced, except `others`; `isOver` tells whether no further handoff is expected.
-    func settleEverything(except others: SlotSet = SlotSet(), isOver: Bool = true) {
+    /// Marks every owned slot as synced, except `others`.
+    func settleEverything(except others: SlotSet = SlotSet()) {
         guard lifecycle.acceptsRequests else { return }
         published.withLock { serve($0.localSlots.subtracting(others)) }
-        reach(isOver ? .complete : .someSynced)
     }
+
+    /// Takes the node as caught up, because no member has anything for it.
+    package func skipCatchUp() { published.withLock { _ in caughtUp.store(true, ordering: .relaxed) } }
+
+    /// Forgets that the node has caught up, because that was without the members that it has met since.
+    package func restartCatchUp() { published.withLock { _ in caughtUp.store(false, ordering: .relaxed) } }
 
     /// `slots` have been received completely from a node that had synced them.
     func receivedWhole(_ slots: SlotSet, placedAs placement: UInt64? = nil, at now: Instant) {
@@ -176,7 +181,6 @@ package struct SlotTable: ~Copyable, Sendable {
             }
         }
         settle(slots)
-        if syncedCount == ownedCount { reach(.complete) }
     }
 
     /// Returns the slots whose handoff under this placement was completed shortly before this node adopted it.
@@ -248,11 +252,17 @@ package struct SlotTable: ~Copyable, Sendable {
     func endLapse(of slots: SlotSet) { lapsed.withLock { $0.slots = $0.slots.subtracting(slots) } }
 
     private func serve(_ slots: SlotSet) {
+        everSynced.store(true, ordering: .relaxed)
+        defer { _ = noteProgress() }
         guard incomplete.count > 0 else { return serving.formUnion(slots) }
         let lacking = incomplete.intersection(slots)
         heldBack.formUnion(lacking)
         serving.formUnion(slots.subtracting(lacking))
     }
 
-    private func reach(_ step: Progress) { progress.max(step.rawValue, ordering: .relaxed) }
+    private func noteProgress() -> Bool {
+        // A handoff can arrive before the first placement, when the node owns nothing yet.
+        if ownedCount > 0, syncedCount == ownedCount { caughtUp.store(true, ordering: .relaxed) }
+        return caughtUp.load(ordering: .relaxed)
+    }
 }

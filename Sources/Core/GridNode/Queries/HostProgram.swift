@@ -5,6 +5,7 @@ package import GridReplication
 package final class HostProgram: Sendable {
     private struct State {
         var source: (@Sendable () -> MemberHealth.Program)?
+        var isAddressWrong = false
     }
 
     private let state = Locked(State())
@@ -12,6 +13,12 @@ package final class HostProgram: Sendable {
     /// Sets the closure that answers each request, on any thread; `nil` removes it.
     package func report(by source: (@Sendable () -> MemberHealth.Program)?) {
         state.withLock { $0.source = source }
+    }
+
+    /// Whether the member cannot reach itself at the address that the program has given it.
+    var isAddressWrong: Bool {
+        get { state.withLock { $0.isAddressWrong } }
+        set { state.withLock { $0.isAddressWrong = newValue } }
     }
 
     var health: MemberHealth.Program? { state.withLock { $0.source }?() }

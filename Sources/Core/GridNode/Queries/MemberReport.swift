@@ -48,6 +48,7 @@ struct MemberReport {
             syncedSlotCount: replica.slots.syncedCount, wasSynced: replica.slots.wasSynced,
             isLeaving: replica.isLeaving || !replica.acceptsRequests,
             expectsChange: replica.isPlacementDue)
+        syncStatus.isAddressWrong = replica.program.isAddressWrong
         syncStatus.lacksCopies = replica.slots.incompleteCount > 0
         syncStatus.hasOverflow = replica.ownership.outboxes.contains {
             $0?.missingSlots(includingHandoffs: false).isEmpty == false

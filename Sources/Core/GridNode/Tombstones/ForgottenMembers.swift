@@ -10,14 +10,23 @@ import Synchronization
 /// finds itself on the list, it discards its entries and continues under a new epoch.
 ///
 /// A node does the same if it learns of a forgotten member more than 30 s late while that member is in its own placement, because
-/// the two have been on the same side of a partition. A horizon needs the report of every live member, so all have the list
+/// the two have been on the same side of a partition, unless the cluster still waits for the node. A horizon needs the report of every live member, so all have the list
 /// before a tombstone is dropped.
 final class ForgottenMembers: Sendable {
     struct Loss: Sendable {
         let member: NodeID
         let at: WallTime
-        /// The members that were missing then, too; tombstones are still kept for them, so what they hold does no harm.
-        var awaited: [NodeID] = []
+        /// Members that were missing then, too; tombstones are still kept for them, so what they hold does no harm.
+        let awaited: [NodeID]
+
+        init(member: NodeID, at wall: WallTime, awaited: [NodeID] = []) {
+            (self.member, at, self.awaited) = (member, wall, Array(awaited.prefix(MissingMembers.toldCount)))
+        }
+
+        /// Whether tombstones may be kept for a process of that name; the wire limits the list, so a full one stands for everybody.
+        func mayAwait(_ process: NodeID) -> Bool {
+            awaited.count == MissingMembers.toldCount || awaited.contains { $0.hasSameName(as: process) }
+        }
     }
 
     private static let capacity = 1_024
@@ -68,12 +77,12 @@ final class ForgottenMembers: Sendable {
     static func read(from reader: inout WireReader) throws(WireError) -> [Loss] {
         var losses: [Loss] = []
         for _ in 0..<(try reader.readCount(of: "forgotten members", maximum: capacity)) {
-            var loss = Loss(
-                member: try reader.readNodeID(), at: WallTime(milliseconds: try reader.readUInt64()))
+            let (member, wall) = (try reader.readNodeID(), WallTime(milliseconds: try reader.readUInt64()))
+            var awaited: [NodeID] = []
             for _ in 0..<(try reader.readCount(of: "missing members", maximum: MissingMembers.toldCount)) {
-                loss.awaited.append(try reader.readNodeID())
+                awaited.append(try reader.readNodeID())
             }
-            losses.append(loss)
+            losses.append(Loss(member: member, at: wall, awaited: awaited))
         }
         return losses
     }

@@ -50,6 +50,7 @@ private enum Flag {
     static let lacksCopies: UInt8 = 8
     static let lacksRoom: UInt8 = 16
     static let hasOverflow: UInt8 = 32
+    static let isAddressWrong: UInt8 = 64
 }
 
 extension MemberAnswer {
@@ -82,7 +83,7 @@ extension SyncStatus {
             wasSynced: flags & Flag.wasSynced != 0, isLeaving: flags & Flag.isLeaving != 0,
             expectsChange: flags & Flag.expectsChange != 0)
         (lacksCopies, lacksRoom) = (flags & Flag.lacksCopies != 0, flags & Flag.lacksRoom != 0)
-        hasOverflow = flags & Flag.hasOverflow != 0
+        (hasOverflow, isAddressWrong) = (flags & Flag.hasOverflow != 0, flags & Flag.isAddressWrong != 0)
     }
 
     func write(to writer: inout WireWriter) {
@@ -96,6 +97,7 @@ extension SyncStatus {
         (wasSynced ? Flag.wasSynced : 0) | (isLeaving ? Flag.isLeaving : 0)
             | (expectsChange ? Flag.expectsChange : 0) | (lacksCopies ? Flag.lacksCopies : 0)
             | (lacksRoom ? Flag.lacksRoom : 0) | (hasOverflow ? Flag.hasOverflow : 0)
+            | (isAddressWrong ? Flag.isAddressWrong : 0)
     }
 }
 

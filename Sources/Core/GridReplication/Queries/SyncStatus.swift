@@ -21,6 +21,8 @@ package struct SyncStatus: Hashable, Sendable {
     package var lacksRoom = false
     /// Whether one of its outboxes has overflowed, and that owner has yet to get the writes.
     package var hasOverflow = false
+    /// Whether it cannot reach itself at the address that it advertises.
+    package var isAddressWrong = false
 
     package init(
         placement: UInt64, ownedSlotCount: Int, syncedSlotCount: Int, wasSynced: Bool = true,

@@ -94,7 +94,8 @@ function showSync(sync) {
     figure("settled", "–", "not complete");
   }
   fill("settled-bar", sync.synced_slots, sync.owned_slots);
-  say("settled-note", sync.obstacles[0] || "every key has all its replicas");
+  const share = sync.replicas < sync.replica_count ? sync.replicas + " of " + sync.replica_count : "all its";
+  say("settled-note", sync.obstacles[0] || "every key has " + share + " replicas");
 }
 
 function hitRatio(figures) {

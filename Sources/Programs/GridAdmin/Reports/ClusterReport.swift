@@ -35,6 +35,7 @@ struct ClusterReport {
                 .init("view", .text(String(cache.statistics.viewFingerprint, radix: 16))),
                 .init("ring", .text(String(ring.fingerprint, radix: 16))),
                 .init("members", .list(cache.members.map { Self.document(of: $0, shares[$0.name]) })),
+                .init("unanswered_seeds", .list(cache.host.overview.unansweredSeeds.map { .text("\($0)") })),
                 .init("events", .list(history.map(Self.document))),
                 .init("snapshots", SnapshotRoute(cache: cache).document),
                 .init("replica_count", .number(cache.host.identity.settings.replicaCount)),

@@ -26,6 +26,7 @@ struct LoadReport {
     private static let timeout = Duration.seconds(2)
 
     var rows: [Row]
+    let replicas: ReplicaCensus
     /// When the members were asked.
     let askedAt: WallTime
 
@@ -35,7 +36,7 @@ struct LoadReport {
             .init("total", .map(Self.sums(of: rows.compactMap(\.load)))),
             .init("members", .list(rows.map(document))),
             .init("round_trips", .list(roundTrips)),
-            .init("sync", SyncReport(rows: rows).document),
+            .init("sync", sync.document),
             .init(
                 "duration_bounds_seconds",
                 .list(
@@ -43,6 +44,8 @@ struct LoadReport {
             ),
         ])
     }
+
+    var sync: SyncReport { SyncReport(rows: rows, replicas: replicas) }
 
     /// From each zone to each zone, the shortest that a member has measured.
     private var roundTrips: [DocumentValue] {
@@ -65,7 +68,10 @@ struct LoadReport {
         ]
         guard let load = row.load else { return .map(head) }
         let room = load.health.map {
-            [DocumentValue.Field("can_take_over", .boolean(!$0.syncStatus.lacksRoom))]
+            [
+                DocumentValue.Field("can_take_over", .boolean(!$0.syncStatus.lacksRoom)),
+                .init("is_address_wrong", .boolean($0.syncStatus.isAddressWrong)),
+            ]
         }
         let program = load.health?.program.map { fields(of: $0, answeredAt: row.answeredAt) }
         return .map(head + Self.sums(of: [load]) + (room ?? []) + (program ?? []))
@@ -107,7 +113,9 @@ extension LoadReport {
     init(of cache: GridCache) async {
         let host = cache.host
         let live = host.overview.members.filter { $0.state == .alive || $0.state == .suspect }
-        self.init(rows: live.map { Row(node: $0.id, zone: $0.zone) }, askedAt: SystemClock().wall)
+        self.init(
+            rows: live.map { Row(node: $0.id, zone: $0.zone) }, replicas: ReplicaCensus(of: cache),
+            askedAt: SystemClock().wall)
         let (answers, answered) = AsyncStream.makeStream(of: (Int, MemberAnswer?).self)
         for (index, member) in live.enumerated() {
             // Read this node's figures directly, because a node that is not serving yet cannot send requests.

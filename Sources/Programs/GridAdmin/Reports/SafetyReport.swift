@@ -26,39 +26,25 @@ struct SafetyReport {
             .init("node", .text(nodeName)),
             .init("is_safe", .boolean(obstacles.isEmpty)),
             .init("obstacles", .list(obstacles.map(DocumentValue.text))),
-            .init("remaining_members", .number(others.count)),
-            .init("remaining_copies", .number(min(replicaCount, others.count))),
+            .init("remaining_members", .number(remaining.owners.count)),
+            .init("remaining_copies", .number(remaining.count)),
             .init("estimated_leave_seconds", .number(Int(leaveTime.components.seconds))),
         ])
     }
 
-    /// The other members that take part.
-    private var others: [GridCache.Member] {
-        members.filter { $0.name != nodeName && !$0.isOnTrial && [.alive, .suspected].contains($0.state) }
-    }
-
-    /// The members that would hold replicas if they had not failed or recently left.
-    private var absent: [GridCache.Member] {
-        members.filter { member in
-            member.name != nodeName
-                && (member.state == .dead || member.state == .left && latestLeavers.contains(member.name))
-        }
-    }
-
-    /// Why keys would have fewer replicas than if all members but this node were live; empty if they would not.
-    private var shortage: [String] {
-        guard others.count < min(replicaCount, others.count + absent.count) else { return [] }
-        let reasons = absent.map { "'\($0.name)' has \($0.state == .dead ? "failed" : "left")" }
-        return [
-            "each key would have \(others.count) of \(replicaCount) replicas, because "
-                + reasons.joined(separator: ", ")
-        ]
+    /// The replicas without the node.
+    private var remaining: ReplicaCensus {
+        ReplicaCensus(
+            of: members.filter { $0.name != nodeName }, wantedCount: replicaCount,
+            latestLeavers: latestLeavers)
     }
 
     /// Why the node should not be stopped now, a sentence for each reason.
     var obstacles: [String] {
-        guard !others.isEmpty else { return ["this is the only member: its entries would be lost"] }
-        let suspected = others.filter { $0.state == .suspected }
+        let remaining = remaining
+        guard remaining.count > 0 else { return ["this is the only member: its entries would be lost"] }
+        let shortage = remaining.shortage.map { ["each key would have \($0)"] } ?? []
+        let suspected = remaining.owners.filter { $0.state == .suspected }
             .map { "'\($0.name)' is suspected of having failed" }
         guard let syncStatuses else {
             return suspected.isEmpty ? ["not all members replied; try again shortly"] : suspected

@@ -1,3 +1,4 @@
+import GridCache
 import GridDocument
 import GridIdentity
 import GridReplication
@@ -5,19 +6,26 @@ import GridReplication
 /// Whether every key of the cluster has all its replicas, by what each live member says of itself.
 struct SyncReport {
     let rows: [LoadReport.Row]
+    let replicas: ReplicaCensus
 
     var document: DocumentValue {
         .map([
             .init("is_complete", .boolean(obstacles.isEmpty)),
             .init("is_new", .boolean(isNew)),
+            .init("replicas", .number(replicas.count)), .init("replica_count", .number(replicas.wantedCount)),
+            .init("missing_replicas", .number(replicas.missingCount)),
             .init("owned_slots", .number(syncStatuses.reduce(0) { $0 + $1.ownedSlotCount })),
             .init("synced_slots", .number(syncStatuses.reduce(0) { $0 + $1.syncedSlotCount })),
             .init("obstacles", .list(obstacles.map(DocumentValue.text))),
         ])
     }
 
-    /// A sentence for each reason why replicas may be missing, starting with the members that did not answer.
+    /// A sentence for each reason why replicas may be missing, starting with the members that have failed or did not answer.
     var obstacles: [String] {
+        (replicas.shortage.map { ["each key has \($0)"] } ?? []) + obstaclesOfLiveMembers
+    }
+
+    private var obstaclesOfLiveMembers: [String] {
         guard !isNew else { return ["the cluster is new, and confirms its slots within about 10 s"] }
         let own = (rows.filter { $0.answer == nil } + rows.filter { $0.answer != nil }).compactMap(
             Self.obstacle)
@@ -26,8 +34,7 @@ struct SyncReport {
         return own.isEmpty && !isPlaced ? ["the members do not agree on the placement yet"] : own
     }
 
-    /// Whether no member has ever been synced: members that start together wait for a handoff that none of them has to make.
-    private var isNew: Bool { syncStatuses.count == rows.count && !syncStatuses.contains(where: \.wasSynced) }
+    private var isNew: Bool { Readiness.isNewCluster(syncStatuses.count == rows.count ? syncStatuses : nil) }
 
     private var syncStatuses: [SyncStatus] { rows.compactMap { $0.load?.health?.syncStatus } }
 

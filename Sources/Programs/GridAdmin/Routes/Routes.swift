@@ -64,7 +64,7 @@ struct Routes: Sendable {
         case "/v1/cluster":
             var report = await clusterReport
             if request.parameters["sync"] == "true" {
-                report.sync = SyncReport(rows: await LoadReport(of: node.cache).rows)
+                report.sync = await LoadReport(of: node.cache).sync
             }
             return .json(report.document)
         case "/v1/load": return .json(await LoadReport(of: node.cache).document)

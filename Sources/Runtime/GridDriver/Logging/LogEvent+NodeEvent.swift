@@ -32,6 +32,13 @@ extension LogEvent {
             )
             .with(
                 "remedy", "the node stays unready and keeps trying; correct the setting, or remove the seed")
+        case .misaddressed(let address, let problem):
+            let outcome =
+                problem == .unreachable
+                ? "clients and members that are sent there fail" : "until then the node stays unready"
+            self = LogEvent(.error, "node.wrong_address").with("address", address)
+                .with("reason", problem.explanation(of: address))
+                .with("remedy", "set local_address to an address of this host; \(outcome)")
         case .clockCorrected(by: .zero):
             self = LogEvent(.info, "clock.recovered")
         case .clockCorrected(let correction):
@@ -115,7 +122,8 @@ extension LogEvent {
             return "crowded \(address?.host ?? "")"
         case .notAccepted:
             return "not accepted"
-        case .started, .clockCorrected, .keptOut, .ready, .changed, .traced, .unfinished, .lacksCopies,
+        case .started, .clockCorrected, .keptOut, .misaddressed, .ready, .changed, .traced, .unfinished,
+            .lacksCopies,
             .uncompared, .snapshot, .failed:
             return nil
         }

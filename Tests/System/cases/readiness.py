@@ -1,0 +1,99 @@
+"""Cases in which a node could call itself ready, safe to stop or fully replicated too early."""
+
+import json
+from collections.abc import Sequence
+
+from Tests.System.cases.stage import Stage
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.network import PEER_PORT, Network
+from Tests.System.rig.node import Node, wait_for
+
+NAMES = ("a", "b", "c", "d")
+
+
+def _hosts(stage: Stage, copies: int, transport: str) -> tuple[Network, Cluster]:
+    """Nodes listen on all addresses of their hosts, as with the files of `gridctl init`."""
+    network = stage.network(NAMES)
+    flags = ["--network-bind-addr", f"0.0.0.0:{PEER_PORT}", "--network-type", transport]
+    flags += ["--network-secret-file", stage.temporary_file(stage.dice.randbytes(32).hex())]
+    flags += ["--insecure", "--io-threads", "1", "--handoff-mb-per-sec", "1"]
+    return network, stage.enter_context(Cluster(copies, flags))
+
+
+def _launch(stage: Stage, network: Network, cluster: Cluster, host: str, flags: Sequence[str]) -> Node:
+    seeds = ["--seed-addrs", ",".join(node.address for node in cluster.nodes)]
+    return cluster.launch(host, stage.binaries, [*seeds, *flags], network.host(host))
+
+
+def late_network(stage: Stage) -> None:
+    """A node finds its cluster only after it has founded its own: no miss, and unready until it has synced."""
+    network, cluster = _hosts(stage, 2, "tcp")
+    for name in NAMES[:2]:
+        cluster.join(name, stage.binaries, network.address(name), network.host(name))
+    keys = [f"key:{number}" for number in range(stage.vary(10_000))]
+    stage.client(cluster.nodes[0]).store(keys, stage.dice.randbytes(1000))
+    for name, minimum in (("c", 2), ("d", 1)):
+        network.partition([name])
+        flags = ["--local-address", network.address(name), "--min-initial-members", str(minimum)]
+        late = _launch(stage, network, cluster, name, flags)
+        _merge(stage, network, cluster, late, keys)
+
+
+def _merge(stage: Stage, network: Network, cluster: Cluster, late: Node, keys: Sequence[str]) -> None:
+    wait_for("a cluster of its own", lambda: "node.alone" in late.log)
+    owned = late.metrics()["owned_slots"]
+    network.heal()
+    wait_for("the merge", lambda: late.metrics()["owned_slots"] < owned)
+    is_safe = json.loads(cluster.nodes[0].get("/v1/safe-to-stop")[1])["is_safe"]
+    is_ready, found = late.is_ready(), stage.client(late).count_present(keys[::20])
+    figure = f"{late.name} at the merge: ready {is_ready}, another safe to stop {is_safe}, {found} keys found"
+    stage.report(figure, holds=not is_ready and not is_safe and found == len(keys[::20]))
+    wait_for(f"{late.name} to be ready", late.is_ready)
+    held = late.metrics()["entries"]
+    cluster.nodes = [*cluster.nodes, late]
+    cluster.settle()
+    expected = late.metrics()["entries"]
+    stage.report(f"{late.name} is ready with {held:.0f} of {expected:.0f} keys", holds=held == expected)
+
+
+def wrong_addresses(stage: Stage) -> None:
+    """A node with an address that no host has is reported; one with another node's address stays out."""
+    for transport in stage.transports:
+        _misaddress(stage, transport)
+        stage.close()
+
+
+def _misaddress(stage: Stage, transport: str) -> None:
+    network, cluster = _hosts(stage, 2, transport)
+    first, original = (
+        cluster.join(name, stage.binaries, network.address(name), network.host(name)) for name in NAMES[:2]
+    )
+    typo = _launch(stage, network, cluster, "c", ["--local-address", network.address("c").replace(":", "3:")])
+    flags = ["--local-address", original.address, "--seed-addrs", first.address]
+    copy = cluster.launch(original.name, stage.binaries, flags, network.host("d"))
+    wait_for("both to name the cause", lambda: all("node.wrong_address" in each.log for each in (typo, copy)))
+    wait_for("the node with the typo to join", typo.is_ready)
+    members = json.loads(first.get("/v1/load")[1])["members"]
+    wrong = {member["name"]: member.get("is_address_wrong") for member in members}
+    stage.report(f"{transport}: wrong addresses {wrong}", holds=wrong == {"a": False, "b": False, "c": True})
+    answer = copy.get("/readyz")[1].strip()
+    stage.report(f"{transport}: the copy says {answer!r}", holds="another process, 'b'," in answer)
+    is_quiet = not any(event in original.log for event in ("link.refused", "node.wrong_address"))
+    stage.report(f"{transport}: the original goes on", holds=original.is_ready() and is_quiet)
+
+
+def missing_replicas(stage: Stage) -> None:
+    """After a crash every member, a later one too, counts the missing replica until the node is forgotten."""
+    cluster = stage.cluster(3, copies=4)
+    first, crashed = cluster.nodes[0], cluster.nodes[2]
+    stage.report("none is missing at first", holds=cluster.total("missing_replicas") == 0)
+    cluster.kill(crashed)
+    cluster.settle()
+    later = cluster.join("later", stage.binaries)
+    cluster.settle()
+    for node in (first, later):
+        sync = json.loads(node.get("/v1/load")[1])["sync"]
+        holds = not sync["is_complete"] and sync["replicas"] == len(cluster.nodes)
+        stage.report(f"{node.name}: {sync['obstacles']}", holds=holds and node.metrics()["missing_replicas"] == 1)
+    first.delete(f"/v1/members/{crashed.name}")
+    wait_for("the end of the wait", lambda: cluster.total("missing_replicas") == 0)
