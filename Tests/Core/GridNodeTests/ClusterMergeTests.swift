@@ -36,7 +36,9 @@ struct ClusterMergeTests {
         let epochs = [Self.start, Self.start, Self.start + 20_000]
         let cluster = NodeCluster(3, identities: (0...2).map { identity($0, epoch: epochs[$0]) })
         for number in 0...1 { cluster.start(number) }
-        cluster.wire.advance(by: .seconds(20))
+        cluster.wire.advance(by: .seconds(1))
+        cluster.drainOutboxes()
+        cluster.wire.advance(by: .seconds(19))
         cluster.wire.stations[2].unreachable = [0, 1]
         cluster.start(2)
         cluster.wire.advance(by: .seconds(5))

@@ -20,7 +20,7 @@ final class ScriptHost: Sendable {
 
         mutating func run(
             _ call: ScriptCall, _ bytes: Span<UInt8>, _ input: ScriptRunner.Input,
-            knowing findings: OptimisticTransactionResults,
+            knowing findings: consuming OptimisticTransactionResults,
             _ hasReachedLimit: inout Bool
         ) -> ScriptRunner.Output? {
             (client.keySpace, client.reply.version) = (call.keySpace, call.protocolVersion)
@@ -45,11 +45,11 @@ final class ScriptHost: Sendable {
             let result = ScriptResult.bytes(reply: client.reply.output, messages: workspace.messages)
             guard input.keys.count > 1 else {
                 return ScriptRunner.Output(
-                    changes: workspace.singleChange.map { [.init(index: 0, update: $0)] } ?? [],
+                    changes: workspace.singleChange().map { [.init(index: 0, update: $0)] } ?? [],
                     result: result)
             }
             return ScriptRunner.Output(
-                requiring: workspace.requirements(watching: []), changes: workspace.changes, result: result)
+                requiring: workspace.requirements(watching: []), changes: workspace.changes(), result: result)
         }
     }
 

@@ -308,15 +308,19 @@ struct Pipeline: Sendable {
     private mutating func offer(_ index: Int, as place: KeyRequest.ChainPlace, to begin: RequestOffer) -> Bool
     {
         steps[index].request.chainPlace = place
-        guard offer(steps[index], ticket: firstTicket + index, to: begin) else { return false }
+        let (step, offset, ticket) = (steps[index], removedTranscriptCount, firstTicket &+ index)
+        guard Self.offer(step, in: transcript, from: offset, ticket: ticket, to: begin) else { return false }
         steps[index].state = .sent
-        if !steps[index].isUpdate { sentReadCount += 1 }
+        if !step.isUpdate { sentReadCount += 1 }
         return true
     }
 
+    /// It is static, because the compiler would copy the whole pipeline to borrow from it.
     @inline(__always)
-    private func offer(_ step: Step, ticket: Int, to begin: RequestOffer) -> Bool {
-        let offset = removedTranscriptCount
+    private static func offer(
+        _ step: Step, in transcript: borrowing ByteBuffer, from offset: Int, ticket: Int,
+        to begin: RequestOffer
+    ) -> Bool {
         let bytes = transcript.span
         return begin(
             step.request, bytes.extracting(step.key.lowerBound - offset..<step.key.upperBound - offset),

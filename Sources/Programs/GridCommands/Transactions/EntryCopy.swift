@@ -6,6 +6,8 @@ import GridStore
 import GridVersioning
 
 /// One entry in a ``Workspace``: what it was at its primary, and what the commands have made of it.
+///
+/// Some members that change nothing are mutating, because the compiler would otherwise copy the whole entry to borrow from it.
 struct EntryCopy: Sendable {
     /// The version of the entry at the owner.
     let original: Version?
@@ -42,6 +44,7 @@ struct EntryCopy: Sendable {
         guard entry.kind == nil, !wasLabelled,
             entry.wholeByteCount != nil || keepsEdits && entry.value.count >= StringDraft.minimumByteCount
         else { return }
+        let byteCount = entry.wholeByteCount ?? entry.value.count
         strings = [StringDraft(of: StringSource(key: key, version: entry.version, byteCount: byteCount))]
     }
 
@@ -52,7 +55,9 @@ struct EntryCopy: Sendable {
     var isOutline: Bool { current?.wholeByteCount != nil }
 
     /// How many bytes of a string the commit would write.
-    var writtenByteCount: Int { isChanged ? strings.first?.writtenByteCount(at: byteCount) ?? byteCount : 0 }
+    var writtenByteCount: Int {
+        mutating get { isChanged ? strings.first?.writtenByteCount(at: byteCount) ?? byteCount : 0 }
+    }
 
     /// Whether a commit of only the edits would cost more than one of the whole string.
     var isScattered: Bool { strings.first?.isScattered(over: byteCount) ?? false }
@@ -70,7 +75,7 @@ struct EntryCopy: Sendable {
     /// Returns the change that an update makes, which is not an operation on a collection.
     ///
     /// - Precondition: the value is loaded if the update reads it, unless the update `editsBits`.
-    func decide(
+    mutating func decide(
         _ decision: inout UpdateDecision, operand: [UInt8], editsBits: Bool, as version: Version,
         knowing findings: inout OptimisticTransactionResults
     ) -> EntryChange {
@@ -182,7 +187,7 @@ struct EntryCopy: Sendable {
     }
 
     /// Returns the update that commits this copy, or `nil` if it is unchanged.
-    func change(ofKey key: [UInt8]) -> EntryUpdate? {
+    mutating func change(ofKey key: [UInt8]) -> EntryUpdate? {
         guard isChanged else { return nil }
         let expiry: EntryUpdate.ExpiryChange = current?.expiry.map { .at($0) } ?? .never
         if !drafts.isEmpty, current != nil || !draft.isReplacement {

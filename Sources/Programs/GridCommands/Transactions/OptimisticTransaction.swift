@@ -246,12 +246,12 @@ struct OptimisticTransaction: Sendable {
         }
         let result = Result(
             replies: replies, messages: workspace.messages, tracking: ReadTracking(after: workspace))
-        if isOfOneKey, failure == nil, let update = workspace.singleChange {
+        if isOfOneKey, failure == nil, let update = workspace.singleChange() {
             return try commit(update, with: result, &client)
         }
         let isDistributed = keys.count > 1 && !client.canDecideTogether(keys)
         if isDistributed { workspace.prepareForSeveralPrimaries() }
-        let steps = failure == nil && !isOfOneKey ? workspace.steps : []
+        let steps = failure == nil && !isOfOneKey ? workspace.steps() : []
         if isDistributed, !steps.isEmpty {
             script?.script.habits.needsLocks.note(by: client.facilities.lockTimer)
         }

@@ -31,7 +31,9 @@ struct OptimisticTransactionResults: Sendable {
     private(set) var listedKeyCount = 0
 
     /// Calls `body` with results for a run at the primary, where `reader` answers all questions immediately.
-    static func lend<Result>(_ reader: ScriptRunner.Reader, to body: (OptimisticTransactionResults) -> Result)
+    static func lend<Result>(
+        _ reader: ScriptRunner.Reader, to body: (consuming OptimisticTransactionResults) -> Result
+    )
         -> Result
     {
         withoutActuallyEscaping(reader) { reader in

@@ -68,7 +68,7 @@ struct Workspace: Sendable {
 
     /// - Precondition: `answers` are those to reads of `keys`, and none is a failure.
     init(
-        _ keys: [[UInt8]], _ answers: [CacheAnswer], knowing findings: OptimisticTransactionResults,
+        _ keys: [[UInt8]], _ answers: [CacheAnswer], knowing findings: consuming OptimisticTransactionResults,
         mayDiverge: Bool,
         at now: WallTime, limitedBy configuration: borrowing SessionConfiguration
     ) {
@@ -77,7 +77,6 @@ struct Workspace: Sendable {
         room = configuration.maximumReplyByteCount
         self.mayDiverge = mayDiverge
         self.keys = keys
-        self.findings = findings
         guesses = KeyGuesses(from: keys, answers)
         let keepsEdits = findings.arePrimariesCurrent
         copies =
@@ -87,6 +86,7 @@ struct Workspace: Sendable {
                 EntryCopy(answers[$0].entry, ofKey: keys[$0], keepsEdits: keepsEdits)
             }
         guessCount = 64 + 8 * (keys.count + findings.count)
+        self.findings = findings
         if keys.count > 8 { for index in keys.indices { indices.updateValue(index, forKey: keys[index]) } }
     }
 
@@ -256,8 +256,8 @@ struct Workspace: Sendable {
         var decision = UpdateDecision(
             rule, at: now,
             maximumValueByteCount: maximumValueByteCount)
-        let held = copies[index].metadata
         guard !rule.operates else {
+            let held = copies[index].metadata
             let head = OperationHead(operand.span)
             if let change = decision.decide(
                 head, held: held, isLive: held != nil, stamp: { version }), let head
@@ -330,7 +330,7 @@ struct Workspace: Sendable {
     }
 
     /// The update that commits a workspace of one key, conditional on the key's version if the commands read it.
-    var singleChange: EntryUpdate? {
+    mutating func singleChange() -> EntryUpdate? {
         guard var update = copies[0].change(ofKey: keys[0]) else { return nil }
         update.condition =
             copies[0].isRead ? copies[0].original.map { .ifVersion($0) } ?? .ifAbsent : .always
@@ -348,14 +348,14 @@ struct Workspace: Sendable {
     }
 
     /// The updates that commit this workspace.
-    var changes: [ScriptRunner.Change] {
+    mutating func changes() -> [ScriptRunner.Change] {
         keys.indices.compactMap { index in
             copies[index].change(ofKey: keys[index]).map { .init(index: index, update: $0) }
         }
     }
 
-    /// The ``changes`` as the steps of a transaction.
-    var steps: [SlotTransaction.Step] {
+    /// The ``changes()`` as the steps of a transaction.
+    mutating func steps() -> [SlotTransaction.Step] {
         keys.indices.compactMap { copies[$0].change(ofKey: keys[$0]).map(SlotTransaction.Step.update) }
     }
 
@@ -364,7 +364,7 @@ struct Workspace: Sendable {
         zip(keys, copies).filter { names.contains($0.0) }.map { ($0, $1.current) }
     }
 
-    /// Returns the versions that must be unchanged for the ``changes`` to commit: those of the watched keys and of the keys that were read.
+    /// Returns the versions that must be unchanged for the ``changes()`` to commit: those of the watched keys and of the keys that were read.
     func requirements(watching watched: [SlotTransaction.Requirement]) -> [SlotTransaction.Requirement] {
         let watchedKeys = Set(watched.map(\.key))
         var requirements = watched
