@@ -321,6 +321,13 @@ package struct LinkTable: ~Copyable, Sendable {
         return decoder
     }
 
+    // These two are asked for every frame. They are mutating, because generic code would copy the table to borrow from it.
+
+    /// Whether the frames so far have left the link open.
+    package mutating func goesOnReceiving(on link: LinkID) -> Bool { contains(link) }
+
+    package mutating func takesMessages(on link: LinkID) -> Bool { isEstablished(link) }
+
     /// Ends what ``beginReceiving(_:on:at:)`` began; a link that was closed in between stays closed.
     package mutating func finishReceiving(_ decoder: consuming FrameDecoder, on link: LinkID, at now: Instant)
     {

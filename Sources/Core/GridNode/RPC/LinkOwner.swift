@@ -75,7 +75,7 @@ extension LinkOwner where Self: ~Copyable {
                 let isHandled: Void? = try decoder.withNextFrame { (kind, payload) throws(WireError) in
                     try receiveFrame(kind: kind, payload, on: link, at: now, into: &effects)
                 }
-                hasMore = isHandled != nil && links.contains(link)
+                hasMore = isHandled != nil && links.goesOnReceiving(on: link)
             }
             links.finishReceiving(decoder, on: link, at: now.instant)
         } catch {
@@ -109,7 +109,7 @@ extension LinkOwner where Self: ~Copyable {
     ) throws(WireError) {
         guard kind < HandshakeKind.firstUpperKind else {
             // No other message is accepted before the handshake is done.
-            guard links.isEstablished(link) else {
+            guard links.takesMessages(on: link) else {
                 throw .invalidValue(field: "frame before handshake", value: UInt64(kind))
             }
             return try receiveMessage(kind: kind, payload, on: link, at: now, into: &effects)

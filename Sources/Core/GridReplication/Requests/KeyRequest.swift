@@ -45,7 +45,6 @@ package struct KeyRequest: Sendable {
         }
     }
 
-    @inlinable
     package var isFollower: Bool { if case .follower = chainPlace { true } else { false } }
 
     /// Whether it may change the entry; unlike ``isUpdate``, this is false for a read-only script.

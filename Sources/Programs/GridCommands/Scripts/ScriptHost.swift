@@ -98,7 +98,8 @@ final class ScriptHost: Sendable {
             }
             var hasReachedLimit = false
             output = OptimisticTransactionResults.lend(reader) {
-                context?.run(call, bytes, input, knowing: $0, &hasReachedLimit)
+                (findings: consuming OptimisticTransactionResults) in
+                context?.run(call, bytes, input, knowing: findings, &hasReachedLimit)
             }
             guard hasReachedLimit else { return }
             let digest = [UInt8](copying: bytes.extracting(call.digest))

@@ -35,13 +35,9 @@ struct EntryCopy: Sendable {
 
     /// Unless it `keepsEdits`, a string that was read whole is committed whole.
     init(_ entry: FoundEntry?, ofKey key: [UInt8], keepsEdits: Bool) {
-        guard let entry else {
-            (original, originalExpiry, wasLabelled) = (nil, nil, false)
-            return
-        }
-        (original, originalExpiry, wasLabelled) = (entry.version, entry.expiry, entry.label != nil)
+        (original, originalExpiry, wasLabelled) = (entry?.version, entry?.expiry, entry?.label != nil)
         current = entry
-        guard entry.kind == nil, !wasLabelled,
+        guard let entry, entry.kind == nil, entry.label == nil,
             entry.wholeByteCount != nil || keepsEdits && entry.value.count >= StringDraft.minimumByteCount
         else { return }
         let byteCount = entry.wholeByteCount ?? entry.value.count
