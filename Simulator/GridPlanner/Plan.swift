@@ -46,11 +46,14 @@ package struct Plan: Sendable {
     /// The requests of the busiest primary, as a multiple of the mean.
     var skew: Double { (requestShares.max() ?? 0) * Double(requestShares.count) }
 
-    /// The share of all requests that a hot key has.
-    func share(of key: HotKeyFinder.Finding) -> Double {
+    /// The requests of all keys; an estimate if a recording has left some keys out.
+    var totalRequestCount: Double {
         let readScale = traffic.readCount == 0 ? 1 : traffic.totalReadCount / Double(traffic.readCount)
-        return Double(key.count) / (Double(traffic.requestCount) * readScale)
+        return Double(traffic.requestCount) * readScale
     }
+
+    /// The share of all requests that a hot key has.
+    func share(of key: HotKeyFinder.Finding) -> Double { Double(key.count) / totalRequestCount }
 
     /// The settings of the cluster, as lines of a `gridcached` file.
     var configuration: [String] {

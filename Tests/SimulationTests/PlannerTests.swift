@@ -34,6 +34,20 @@ struct PlannerTests {
             memoryLimitInBytes: mebibytes << 20)
     }
 
+    @Test("A hot key's share is of the total in the heading, which counts the keys that a recording left out")
+    func hotKeyShare() {
+        var sampler = TrafficSampler(for: MemberSettings(), requestsPerSecond: 200, capacity: 10_000)
+        for number in 0..<400 { sampler.add(read(number % 2 == 0 ? "hot" : "\(number)")) }
+        var options = Planner.Options()
+        options.curve = [2 << 20]
+        let plan = Planner(sampler.finish(recordedPartsPerMillion: 100_000), options: options).plan(
+            for: shape(nodes: 1, copies: 1, mebibytes: 8))
+
+        let rows = PlanTables(plan: plan, source: Self.source).hotKeys(count: 1, characterCount: 9)
+
+        #expect(rows == [["hot key", "requests", "of 4,000"], ["hot", "200", "5.0%"]])
+    }
+
     @Test("With room for everything, a second copy hides a loss and a snapshot a restart")
     func incidents() {
         let plan = planner(count: 4_000) { read($0 % 400) }.plan(

@@ -92,7 +92,7 @@ struct PlanTables {
     }
 
     func hotKeys(count: Int, characterCount: Int) -> [[String]] {
-        [["hot key", "requests", "of \(Figure.count(Double(plan.traffic.requestCount)))"]]
+        [["hot key", "requests", "of \(Figure.count(plan.totalRequestCount.rounded()))"]]
             + plan.traffic.hotKeys.prefix(count).map {
                 [
                     $0.key[...].printable(upTo: characterCount), Figure.count(Double($0.count)),
