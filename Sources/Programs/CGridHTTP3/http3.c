@@ -29,7 +29,7 @@ struct bytes {
 struct exchange {
     struct exchange *next;
     int64_t stream;
-    // When it was noticed, or 0.
+    // When it was noticed or answered, or 0.
     uint64_t since;
     struct bytes fields;
     struct bytes body;
@@ -318,11 +318,12 @@ int cgrid_http3_take(cgrid_http3 *http, uint64_t now, cgrid_http3_request *reque
 }
 
 void cgrid_http3_answer(
-    cgrid_http3 *http, int64_t stream, const char *fields, size_t fields_byte_count, const uint8_t *body,
+    cgrid_http3 *http, uint64_t now, int64_t stream, const char *fields, size_t fields_byte_count, const uint8_t *body,
     size_t body_byte_count) {
     struct exchange *exchange = find(http, stream);
     if (!exchange || exchange->is_answered) return;
     exchange->is_answered = 1;
+    exchange->since = now;
     drop(&exchange->body);
     drop(&exchange->fields);
     // The rest of the request would change nothing (RFC 9114, section 4.1).
@@ -348,5 +349,11 @@ size_t cgrid_http3_held(const cgrid_http3 *http) {
     return sum;
 }
 
-// New ones are put behind the others.
-uint64_t cgrid_http3_oldest(const cgrid_http3 *http) { return http->first ? http->first->since : UINT64_MAX; }
+uint64_t cgrid_http3_oldest(const cgrid_http3 *http, int awaits_answer) {
+    uint64_t oldest = UINT64_MAX;
+    for (const struct exchange *exchange = http->first; exchange; exchange = exchange->next) {
+        int is_awaiting = exchange->is_end_taken && !exchange->is_answered;
+        if (is_awaiting == awaits_answer && exchange->since < oldest) oldest = exchange->since;
+    }
+    return oldest;
+}

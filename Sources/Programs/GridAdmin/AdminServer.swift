@@ -11,7 +11,7 @@ package import GridRuntime
 ///     let server = try AdminServer(at: address)       // the port is taken, or an error says why not
 ///     try await server.run(for: node)                 // serves until the task is cancelled
 package final class AdminServer: Sendable {
-    /// Less than the time that a connection has for a response.
+    /// How long a large response is put off before the client is told to try again.
     private static let longestWaitForBuffers = Duration.seconds(30)
 
     private let server: HTTPServer

@@ -59,10 +59,17 @@ import GridRuntime
     }
 
     /// When the connection is closed, unless the client sends a request or completes its oldest transfer before then.
+    ///
+    /// A client that waits for an answer is not idle.
     var deadline: Instant {
-        let oldest = unsafe cgrid_http3_oldest(http)
-        guard oldest < .max else { return requestDeadline }
-        return min(requestDeadline, Instant(nanoseconds: oldest) + limits.transferTimeout)
+        let idleEnd = oldest(awaitsAnswer: true).map { $0 + limits.responseTimeout } ?? requestDeadline
+        return oldest(awaitsAnswer: false).map { min(idleEnd, $0 + limits.transferTimeout) } ?? idleEnd
+    }
+
+    /// Since when the oldest request has waited for its answer, or the oldest request or answer has been in transit.
+    private func oldest(awaitsAnswer: Bool) -> Instant? {
+        let nanoseconds = unsafe cgrid_http3_oldest(http, awaitsAnswer ? 1 : 0)
+        return nanoseconds < .max ? Instant(nanoseconds: nanoseconds) : nil
     }
 
     /// When ``wake(at:)`` has to be called, if nothing happens before.
@@ -81,7 +88,7 @@ import GridRuntime
         isStirred = true
     }
 
-    /// Records that a request was authorized, which extends the idle deadline.
+    /// Records that a request was authorized, or answered after that, which extends the idle deadline.
     func notePermission(at now: Instant) { requestDeadline = now + limits.idleTimeout }
 
     /// The next request of which the header or the end has come.
@@ -100,13 +107,14 @@ import GridRuntime
     }
 
     /// Answers a request, unless it was already answered or cancelled; `hasBody` is `false` for a `HEAD` request.
-    func answer(_ stream: Int64, _ response: HTTP3Response, hasBody: Bool) {
+    func answer(_ stream: Int64, _ response: HTTP3Response, hasBody: Bool, at now: Instant) {
         isStirred = true
         let (fields, body) = (response.fieldBytes, response.body)
         unsafe fields.withUnsafeBytes { fields in
             unsafe body.withUnsafeBytes { body in
                 unsafe cgrid_http3_answer(
-                    http, stream, fields.baseAddress?.assumingMemoryBound(to: CChar.self), fields.count,
+                    http, now.nanoseconds, stream, fields.baseAddress?.assumingMemoryBound(to: CChar.self),
+                    fields.count,
                     hasBody ? body.baseAddress?.assumingMemoryBound(to: UInt8.self) : nil, body.count)
             }
         }

@@ -17,8 +17,10 @@ package struct HTTP3Limits: Hashable, Sendable {
 
     /// How long a client may take to connect and to send the header of a request that is not refused.
     package var headerTimeout = Duration.seconds(10)
-    /// How long a request may take from its header until its answer has arrived.
+    /// How long a request may take to arrive after its header, and an answer to be delivered.
     package var transferTimeout = Duration.seconds(60)
+    /// How long the server may take to produce an answer.
+    package var responseTimeout = Duration.seconds(86_400)
     /// How long a client keeps its connection after the last request that was not refused.
     package var idleTimeout = Duration.seconds(60)
 

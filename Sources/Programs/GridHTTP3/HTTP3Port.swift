@@ -138,6 +138,7 @@ final class HTTP3Port: @unchecked Sendable {
                     callCount -= 1
                     // The client may have gone meanwhile.
                     guard let connection = connections[key], connection.number == number else { return }
+                    connection.notePermission(at: loop.now)
                     answer(arrival, response, on: connection)
                     respond()
                 }
@@ -149,7 +150,8 @@ final class HTTP3Port: @unchecked Sendable {
     ) {
         let isTooMuch = heldByteCount + response.body.count > limits.maximumHeldByteCount
         connection.answer(
-            arrival.stream, isTooMuch ? .refusalOfLoad : response, hasBody: arrival.request.method != "HEAD")
+            arrival.stream, isTooMuch ? .refusalOfLoad : response, hasBody: arrival.request.method != "HEAD",
+            at: loop.now)
     }
 
     private var heldByteCount: Int { connections.values.reduce(0) { $0 + $1.heldByteCount } }

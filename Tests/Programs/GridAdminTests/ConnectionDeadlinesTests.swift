@@ -65,4 +65,18 @@ struct ConnectionDeadlinesTests {
         begin(1, at: start + .seconds(5))
         #expect(uploads.map(\.isOpen) == [true, true, false])
     }
+
+    @Test("At the limit, a connection that has long waited for its response makes room")
+    func slowResponses() {
+        var limits = HTTPLimits()
+        limits.maximumConnectionCount = 2
+        let deadlines = ConnectionDeadlines(limits)
+        let connections = (0..<2).map { _ in Connection(at: start, deadlines) }
+        deadlines.awaitResponse(on: connections[0].descriptor, at: start)
+
+        deadlines.grant(.seconds(60), to: connections[1].descriptor, isIdle: false, at: start + .seconds(60))
+        #expect(connections.map(\.isOpen) == [true, true])
+        deadlines.grant(.seconds(60), to: connections[1].descriptor, isIdle: false, at: start + .seconds(61))
+        #expect(connections.map(\.isOpen) == [false, true])
+    }
 }

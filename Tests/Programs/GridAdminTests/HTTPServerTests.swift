@@ -199,4 +199,28 @@ struct HTTPServerTests {
         let bound = try #require(address.withLock { $0 })
         #expect(throws: Never.self) { try HTTPServer(at: bound) }
     }
+
+    @Test("A response may take longer to produce than a transfer may take")
+    func slowResponse() async throws {
+        var limits = HTTPLimits()
+        limits.transferTimeout = .seconds(1)
+        let server = try HTTPServer(at: try #require(NodeAddress("127.0.0.1:0")), limits)
+        try await withThrowingTaskGroup { group in
+            group.addTask {
+                try await server.run { _ in
+                    // An upload that begins after this request and stalls shows that the time of a transfer is over.
+                    guard let stalled = try? SocketClient(connectedTo: server.boundAddress),
+                        (try? stalled.send("PUT /b HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n1")) != nil
+                    else { return .text(.ok, "no upload") }
+                    return .text(.ok, "outlasted: \(await stalled.isClosedSilently())")
+                }
+            }
+            let client = try SocketClient(connectedTo: server.boundAddress)
+
+            try client.send("PUT /a HTTP/1.1\r\nHost: x\r\n\r\n")
+
+            #expect(try await client.response().contains("outlasted: true"))
+            group.cancelAll()
+        }
+    }
 }

@@ -44,12 +44,14 @@ int cgrid_http3_take(cgrid_http3 *http, uint64_t now, cgrid_http3_request *reque
 //
 // Does nothing when the stream is gone or was answered. A `body` that is NULL sends none.
 void cgrid_http3_answer(
-    cgrid_http3 *http, int64_t stream, const char *fields, size_t fields_byte_count, const uint8_t *body, size_t body_byte_count);
+    cgrid_http3 *http, uint64_t now, int64_t stream, const char *fields, size_t fields_byte_count, const uint8_t *body,
+    size_t body_byte_count);
 
 // How many bytes are held of requests and answers.
 size_t cgrid_http3_held(const cgrid_http3 *http);
 
-// Since when the oldest request is under way of which the client has not confirmed the answer; `UINT64_MAX` without any.
-uint64_t cgrid_http3_oldest(const cgrid_http3 *http);
+// Since when the oldest request waits for its answer if `awaits_answer` is 1, or else since when the oldest request or answer is
+// in transit; `UINT64_MAX` without any.
+uint64_t cgrid_http3_oldest(const cgrid_http3 *http, int awaits_answer);
 
 #endif

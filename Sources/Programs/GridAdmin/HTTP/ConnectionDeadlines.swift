@@ -24,7 +24,7 @@ final class ConnectionDeadlines: Sendable {
 
     private struct State {
         var deadlines: [Int32: Instant] = [:]
-        /// Since when each connection that waits for a request, or for more of its body, has done so.
+        /// Since when each connection that waits for a request, for more of its body or for a slow response, has done so.
         var idleSince: [Int32: Instant] = [:]
         var hosts: [Int32: String] = [:]
         /// The connections that have not sent a request yet.
@@ -82,6 +82,17 @@ final class ConnectionDeadlines: Sendable {
             if !isIdle { state.unused.remove(descriptor) }
         }
         makeRoom(at: now)
+    }
+
+    /// Notes that a request is complete, so that the server is the cause of any delay.
+    ///
+    /// After the time of a transfer the connection counts as idle, or clients that retry a slow request would take all places.
+    func awaitResponse(on descriptor: Int32, at now: Instant) {
+        state.withLock { state in
+            guard state.deadlines[descriptor] != nil else { return }
+            state.deadlines[descriptor] = now + limits.responseTimeout
+            state.idleSince[descriptor] = now + limits.transferTimeout
+        }
     }
 
     /// Notes that an upload has begun or made progress; while it `isSuspended`, the server is the cause of any delay.

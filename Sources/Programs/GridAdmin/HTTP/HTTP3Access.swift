@@ -46,6 +46,7 @@ final class HTTP3Access: Sendable {
         ) throws(SocketError) {
             var ownLimits = HTTP3Limits()
             ownLimits.maximumBodyByteCount = limits.maximumBodyByteCount
+            ownLimits.responseTimeout = limits.responseTimeout
             server = try HTTP3Server(at: address, showing: credentials.certificate, ownLimits)
             self.limits = limits
         }

@@ -17,8 +17,10 @@ package struct HTTPLimits: Hashable, Sendable {
 
     /// How long the header of the first request may take, even if bytes keep arriving.
     package var headerTimeout = Duration.seconds(10)
-    /// How long a request body may take to arrive, and a response to be produced and sent.
+    /// How long a request body may take to arrive, and a response to be sent.
     package var transferTimeout = Duration.seconds(60)
+    /// How long the server may take to produce a response; that to a snapshot's save waits for the save.
+    package var responseTimeout = Duration.seconds(86_400)
     /// How long a connection waits for another request, until its header is complete.
     package var idleTimeout = Duration.seconds(60)
 

@@ -82,12 +82,15 @@ private import Synchronization
             for await reception in receptions {
                 group.addTask { [limits, deadlines] in
                     let answer = await response(reception.request)
-                    guard let stream = answer.stream else { return reception.answer(answer) }
-                    let (buffer, descriptor) = (StreamBuffer(), reception.descriptor)
-                    reception.answer(answer, from: buffer) {
+                    let descriptor = reception.descriptor
+                    let grantTransfer: @Sendable (Int32) -> Void = {
                         deadlines.grant(
                             limits.transferTimeout, to: $0, isIdle: false, at: SystemClock().monotonic)
                     }
+                    grantTransfer(descriptor)
+                    guard let stream = answer.stream else { return reception.answer(answer) }
+                    let buffer = StreamBuffer()
+                    reception.answer(answer, from: buffer, onProgress: grantTransfer)
                     await Self.feed(buffer, from: stream, timedBy: inspector) {
                         if entrance.hasClientClosed(at: descriptor) { buffer.end() }
                     }
@@ -315,6 +318,7 @@ private final class Service: Sendable {
             uploads.noteProgress(of: upload, byteCount: reception.request.body.count, isComplete: true)
             reception.recordBody(isServed: true)
         }
+        deadlines.awaitResponse(on: descriptor, at: SystemClock().monotonic)
         reception.suspend()
         if case .terminated = incoming.yield(reception) {
             reception.answer(.text(.serviceUnavailable, "the node is shutting down"))
