@@ -42,7 +42,7 @@ struct SnapshotCommand {
         let text = arguments.operand
         switch text.contains("://") ? SnapshotURL(text) : .folder(text) {
         case nil: throw .misuse("URL must be a folder, \(SnapshotURL.expectation)")
-        case .folder(let path): shelf = SnapshotShelf(FolderStore(path: path))
+        case .folder(let path): shelf = SnapshotShelf(FolderStore(path: path, keepsOwner: true))
         case .bucket(let bucket, let prefix):
             var access = BucketAccess()
             (access.endpoint, access.region) = (arguments["--endpoint"] ?? "", arguments["--region"] ?? "")

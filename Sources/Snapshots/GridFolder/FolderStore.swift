@@ -23,17 +23,30 @@ package final class FolderStore: ObjectStore {
     private static let maximumMarkByteCount = 4_096
     /// The most attempts to create something in a new folder, which other writers may replace meanwhile.
     private static let maximumAttemptCount: Int = 16
+    private static let sameGroup = gid_t.max
 
     private let root: String
+    /// Whether the folder does not outlast the process, so that a write would not be durable.
+    private let isTemporary: Bool
+    private let keepsOwner: Bool
     /// When each folder was last searched for old drafts.
     private let sweeps = Locked([String: Int]())
 
     /// Nothing is created before the first write.
-    package init(path: String) { root = path.hasSuffix("/") ? path : path + "/" }
+    ///
+    /// With `keepsOwner`, what root creates belongs to the owner of its folder, so that a node of that user can read it.
+    package init(path: String, keepsOwner: Bool = false, temporary: PrivateTemporaryFolders = .ofProcess) {
+        root = path.hasSuffix("/") ? path : path + "/"
+        isTemporary = temporary.contain(path)
+        self.keepsOwner = keepsOwner && geteuid() == 0
+    }
 
     package var description: String { "file://" + root }
 
     package func write(_ bytes: [UInt8], to name: String) throws(SnapshotError) {
+        guard !isTemporary else {
+            throw SnapshotError(.unavailable, "\(root) \(PrivateTemporaryFolders.advice)")
+        }
         let path = root + name
         let folder = path.parentFolder
         let draft: String = Self.draftName(for: path)
@@ -44,6 +57,7 @@ package final class FolderStore: ObjectStore {
             if let sharing = try sharing(for: path), !sharing.share(file: descriptor) {
                 throw failure("create", path)
             }
+            try passOwnership(of: path) { fchown(descriptor, $0, Self.sameGroup) }
             let count = transfer(bytes.count) { offset in
                 unsafe bytes.withUnsafeBytes {
                     unsafe pwrite(
@@ -159,7 +173,16 @@ package final class FolderStore: ObjectStore {
         if let sharing = try sharing(for: path) { try makeSharedFolder(path, with: sharing) }
         // Any other folder is private, also on a file system that cannot rename folders.
         guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else { throw failure("create", path) }
+        try passOwnership(of: path) { unsafe lchown(path, $0, Self.sameGroup) }
         try synchronize(parent)
+    }
+
+    /// Calls `change` with the owner of the folder above `path`, if the store keeps that owner and it is not root.
+    private func passOwnership(of path: String, _ change: (uid_t) -> Int32) throws(SnapshotError) {
+        var folder = stat()
+        guard keepsOwner, unsafe stat(path.parentFolder, &folder) == 0, folder.st_uid != 0 else { return }
+        // A network file system may deny root the change, and then has not made root the owner either.
+        guard change(folder.st_uid) == 0 || errno == EPERM else { throw failure("create", path) }
     }
 
     /// How the folder above `path` is shared, or `nil` if it is private.
@@ -233,14 +256,6 @@ package final class FolderStore: ObjectStore {
         let reason = unsafe String(cString: strerror(code))
         return SnapshotError(
             .unavailable, "cannot \(action) \(path): \(reason)" + (advice.map { "; " + $0 } ?? ""))
-    }
-}
-
-extension String {
-    /// The parent folder of this path, without a trailing slash; `/` and `.` are their own parents.
-    var parentFolder: String {
-        guard let slash = dropLast().lastIndex(of: "/") else { return self == "/" ? "/" : "." }
-        return slash == startIndex ? "/" : String(self[..<slash])
     }
 }
 

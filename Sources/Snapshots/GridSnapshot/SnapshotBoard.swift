@@ -27,6 +27,8 @@ final class SnapshotBoard: Sendable {
         var isRemovalFailureTold = false
         /// One for each caller that wants or coordinates a save.
         var intents: [SnapshotStanding.Intent] = []
+        /// The latest snapshot that had begun when a background save was requested, and so may lack the caller's writes.
+        var outdatedID: SnapshotID?
         var statistics = SnapshotStatistics()
 
         /// Whether the store belongs to a later release, and is left alone.

@@ -52,7 +52,7 @@ package struct SnapshotStatistics: Hashable, Sendable {
     package var restoreByteCount = 0
     /// The latest snapshot that is known to be complete.
     package var latestID: SnapshotID?
-    /// When the member heard that a save was complete.
+    /// When the member heard that a save was complete, unless that had begun before the latest `BGSAVE` here.
     package var completedAt: WallTime?
     package var savedCount = 0
     package var writtenByteCount = 0

@@ -60,10 +60,13 @@ package final class SnapshotService: Sendable {
         presence.start()
     }
 
+    /// Whether the member has a snapshot URL, and owns slots.
+    package var canSave: Bool { board.shelf != nil && !configuration.isGuest }
+
     /// Returns a snapshot of the whole cluster that was begun after the call.
     package func save() async throws(SnapshotError) -> SnapshotEvent.Summary {
         do throws(SnapshotError) {
-            guard let shelf = board.shelf, !configuration.isGuest else {
+            guard let shelf = board.shelf, canSave else {
                 throw SnapshotError(.refused, "this member has no snapshot URL, or owns nothing")
             }
             return try await SaveTurn(shelf: shelf, board: board).save()
@@ -76,7 +79,9 @@ package final class SnapshotService: Sendable {
     /// Starts a save in the background; returns `false` when this member is saving already.
     package func beginSave() -> Bool {
         let mayBegin = board.update { state in
-            state.share?.stage != .writing && state.intents.isEmpty && state.take(.wantsSave)
+            guard state.share?.stage != .writing, state.intents.isEmpty else { return false }
+            state.outdatedID = state.share?.id
+            return state.take(.wantsSave)
         }
         guard mayBegin else { return false }
         host.spawn { [self] in
@@ -225,7 +230,8 @@ package final class SnapshotService: Sendable {
             let wall = host.now.wall
             board.update { state in
                 state.statistics.savedCount += 1
-                (state.statistics.completedAt, state.statistics.problem) = (wall, nil)
+                state.statistics.problem = nil
+                if id != state.outdatedID { state.statistics.completedAt = wall }
             }
         case .noteHeld(let count): board.update { $0.statistics.heldCount = count }
         case .write(let id, let placement, let isBase):

@@ -111,4 +111,27 @@ final class FolderStoreTests: Sendable {
 
         #expect(!FileManager.default.fileExists(atPath: folder))
     }
+
+    @Test("Nothing is written to a folder that systemd deletes at the next stop, even through a link")
+    func privateTemporaryFolder() throws {
+        try FileManager.default.createDirectory(
+            atPath: folder + "/private/kept", withIntermediateDirectories: true)
+        try FileManager.default.createSymbolicLink(atPath: folder + "/link", withDestinationPath: "private")
+        let temporary = PrivateTemporaryFolders(
+            mountTable: """
+                20 1 8:1 / / ro - ext4 /dev/sda1 rw
+                21 20 0:30 / \(folder.resolvingLinks)/private rw - tmpfs tmpfs rw
+                22 21 0:30 /systemd-private-1f-gridcached.service-x/tmp \(folder.resolvingLinks)/private rw - tmpfs tmpfs rw
+                23 22 8:1 /srv/cache \(folder.resolvingLinks)/private/kept rw - ext4 /dev/sda1 rw
+                """)
+        func write(to name: String) throws {
+            try FolderStore(path: "\(folder)/\(name)", temporary: temporary).write([1], to: "a")
+        }
+
+        for name in ["private", "private/new/cache", "link/cache"] {
+            let error = #expect(throws: SnapshotError.self) { try write(to: name) }
+            #expect(error?.description.contains("PrivateTmp=") == true)
+        }
+        for name in ["privately", "private/kept/cache"] { try write(to: name) }
+    }
 }

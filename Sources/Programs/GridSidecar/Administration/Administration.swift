@@ -145,6 +145,10 @@ final class Administration: Sendable {
             guard let snapshots = node.snapshots else {
                 return completion(.refused("ERR this node keeps no snapshots; set snapshot.url"))
             }
+            guard snapshots.canSave else {
+                return completion(
+                    .refused("ERR this node has no snapshot.url, or has weight 0; ask another node"))
+            }
             completion(
                 snapshots.beginSave() ? .begunSaving : .refused("ERR Background save already in progress"))
         case .tellLatestSave:

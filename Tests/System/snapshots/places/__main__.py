@@ -5,7 +5,7 @@ from pathlib import Path
 
 from Tests.System.rig import program
 from Tests.System.rig.resp import CheckError
-from Tests.System.snapshots.places import buckets, credentials, hosts
+from Tests.System.snapshots.places import buckets, credentials, hosts, saves
 from Tests.System.snapshots.places.stage import Stage
 
 CASES = (
@@ -21,7 +21,12 @@ CASES = (
     credentials.container_token,
     credentials.renewed_file,
     hosts.systemd,
+    hosts.private_tmp,
+    hosts.restore_as_root,
     hosts.shared_folder,
+    saves.slow_save,
+    saves.last_save,
+    saves.only_a_source,
 )
 
 

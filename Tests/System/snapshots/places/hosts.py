@@ -4,13 +4,14 @@ import os
 import shutil
 import socket
 import stat
+import subprocess
 import threading
 from dataclasses import replace
 
 from Tests.System.rig.node import wait_for
 from Tests.System.snapshots import bucket
 from Tests.System.snapshots.memory import Request
-from Tests.System.snapshots.places.stage import Stage, reaching, require
+from Tests.System.snapshots.places.stage import Stage, reaching, require, save_now
 
 GROUP = 61_000
 MAXIMUM_NEWS_COUNT = 200
@@ -44,7 +45,7 @@ def systemd(stage: Stage) -> None:
         with stage.cluster("--snapshot-shutdown-timeout", "10m") as cluster:
             node = stage.launch(cluster, reaching(proxy) | {"NOTIFY_SOCKET": path})
             for _ in range(3):
-                lines = news_until(supervisor, "STATUS=restoring snapshot")
+                lines = news_until(supervisor, "STATUS=not ready: the node is restoring snapshot")
                 require("READY=1" not in lines and min(extensions(lines), default=0) >= 60, f"{lines}")
             require(node.get("/livez")[0] == 200 and not node.is_ready(), "the probes are wrong")
             is_released.set()
@@ -55,6 +56,20 @@ def systemd(stage: Stage) -> None:
             require(len(asked) == 1 and asked[0] > 600, f"after it was ready, it has asked for {asked}")
 
 
+def private_tmp(stage: Stage) -> None:
+    """A save fails in a folder that systemd deletes with the service, unless the node is only its child."""
+    require(os.geteuid() == 0, "only root can mount")
+    (source := stage.folder / "systemd-private-1f-gridcached.service-x").mkdir()
+    (folder := stage.folder / "temporary").mkdir()
+    for main_process, is_saved in (("$$", False), ("1", True)):
+        script = f'mount --bind {source} {folder} && SYSTEMD_EXEC_PID={main_process} exec "$@"'
+        launcher = ["/usr/bin/unshare", "--mount", "/bin/sh", "-c", script, "sh"]
+        with stage.cluster(url=f"file://{folder}/cache") as cluster:
+            node = stage.start(cluster, {}, launcher=launcher)
+            require(save_now(node) == is_saved, f"the save's success is not {is_saved}")
+            require(("PrivateTmp=" in node.log) != is_saved, "the log does not match the result")
+
+
 def as_user(user: int, *groups: int) -> list[str]:
     """With the umask of the unit."""
     membership = f"--groups={','.join(map(str, groups))}" if groups else "--clear-groups"
@@ -62,13 +77,33 @@ def as_user(user: int, *groups: int) -> list[str]:
     return [*identity, "/bin/sh", "-c", 'umask 077; exec "$@"', "sh"]
 
 
-def shared_folder(stage: Stage) -> None:
-    """Users of one group share a folder, with or without setgid; an outsider is told why it cannot."""
+def open_to_all(stage: Stage) -> Stage:
+    """A stage with a copy of the node, because the checkout may be closed to other users."""
     require(os.geteuid() == 0, "only root can run nodes as other users")
-    # The checkout may be closed to other users.
     stage.folder.chmod(0o755)
     shutil.copy(stage.binaries / "gridcached", stage.folder)
-    stage = replace(stage, binaries=stage.folder)
+    return replace(stage, binaries=stage.folder)
+
+
+def restore_as_root(stage: Stage) -> None:
+    """The node's user can read the snapshot that root has gone back to."""
+    gridctl, stage = stage.binaries / "gridctl", open_to_all(stage)
+    (folder := stage.folder / "state").mkdir(mode=0o700)
+    os.chown(folder, 61_001, 61_001)
+    with stage.cluster(url=f"file://{folder}") as cluster:
+        stage.fill(node := stage.start(cluster, {}, launcher=as_user(61_001)))
+        cluster.leave(node)
+    (saved,) = (folder / "manifests").iterdir()
+    command = [str(gridctl), "snapshot", "restore", str(folder), "--id", saved.name]
+    subprocess.run(command, check=True, capture_output=True, timeout=120)
+    with stage.cluster(url=f"file://{folder}") as cluster:
+        stage.check(node := stage.start(cluster, {}, launcher=as_user(61_001)))
+        require("snapshot.failed" not in node.log, "the node could not use the folder")
+
+
+def shared_folder(stage: Stage) -> None:
+    """Users of one group share a folder, with or without setgid; an outsider is told why it cannot."""
+    stage = open_to_all(stage)
     for mode in (0o2770, 0o770):
         folder = stage.folder / f"{mode:o}"
         folder.mkdir()
