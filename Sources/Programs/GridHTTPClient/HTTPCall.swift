@@ -19,6 +19,8 @@ package struct HTTPCall: Sendable {
         package let details: String
         /// Whether certificate verification failed or the CA certificates are unusable; a retry would fail too.
         package var isDistrusted = false
+        /// Whether the time ran out, so that the server may still be there.
+        package var isTimeout = false
     }
 
     /// What a request is signed with, by AWS Signature Version 4.

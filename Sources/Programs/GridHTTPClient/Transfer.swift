@@ -44,7 +44,8 @@ private import CCURL
             }
             throw HTTPCall.Failure(
                 details: details.isEmpty ? "libcurl error \(result.rawValue)" : details,
-                isDistrusted: result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE)
+                isDistrusted: result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE,
+                isTimeout: result == CURLE_OPERATION_TIMEDOUT)
         }
         return HTTPCall.Answer(
             status: answer.status, fields: receivedFields,

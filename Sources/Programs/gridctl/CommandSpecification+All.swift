@@ -134,7 +134,8 @@ extension CommandSpecification {
             ofNode + [
                 Option(
                     "--restart", "",
-                    "Skip the handoff if that is safe, because the node is started again at once.")
+                    "Skip the handoff if that is safe, because the node is started again at once; systemd does that."
+                )
             ],
             "Makes a node hand off its slots, leave the cluster and exit, as SIGTERM does. Returns when the "
                 + "node has exited."

@@ -86,8 +86,19 @@ struct NodeClient: Equatable {
         }
     }
 
-    /// Whether any server responds at the address, whatever the status code.
-    var isAnswered: Bool { (try? HTTPCall("GET", address + "/livez").answer()) != nil }
+    /// When the process at the address was started, which tells it from a successor.
+    func startTime() throws(CommandProblem) -> String { try document("/v1/cluster")["started_at_ms"].text }
+
+    /// Whether the process with this ``startTime()`` has ended: its port is closed, or another process answers there.
+    ///
+    /// A process that is silent has not ended.
+    func hasEnded(processOf startTime: String) -> Bool {
+        var probe = HTTPCall("GET", address + "/livez")
+        probe.timeout = timeout
+        do throws(HTTPCall.Failure) { _ = try probe.answer() } catch { return !error.isTimeout }
+        // A request that fails shows nothing, and the caller asks again.
+        return (try? self.startTime()).map { $0 != startTime } ?? false
+    }
 
     /// The node's response at `path`, parsed.
     func document(_ path: String, by method: String = "GET") throws(CommandProblem) -> DocumentNode {

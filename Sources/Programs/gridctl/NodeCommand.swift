@@ -35,8 +35,8 @@ struct NodeCommand: Equatable {
     }
 
     static let standardAddress = "http://127.0.0.1:7980"
-    /// The timeout in seconds for a node to hand off its slots and exit, which is longer than its default limits.
-    private static let leaveTimeoutInSeconds = 3_720
+    /// The timeout for a node to save, hand off its slots and exit, which is longer than its settings can allow.
+    private static let leaveTimeout = Duration.seconds(3 * 86_400)
 
     let client: NodeClient
     /// Whether to print what the node answers rather than a table.
@@ -137,16 +137,18 @@ struct NodeCommand: Equatable {
         )
     }
 
-    /// Makes the node leave the cluster, and waits until its HTTP port stops answering.
+    /// Makes the node leave the cluster, and waits until its process has ended.
     func leave(isRestart: Bool) throws(CommandProblem) -> CommandResult {
+        let startTime = try client.startTime()
         try client.ask(isRestart ? "/v1/leave?restart=true" : "/v1/leave", by: "PUT")
-        for _ in 0..<Self.leaveTimeoutInSeconds {
-            guard client.isAnswered else {
+        let deadline = ContinuousClock.now + Self.leaveTimeout
+        while ContinuousClock.now < deadline {
+            if client.hasEnded(processOf: startTime) {
                 return CommandResult(text: "the node has left the cluster and exited")
             }
             sleep(1)
         }
-        throw CommandProblem(message: "the node is still running after \(Self.leaveTimeoutInSeconds) seconds")
+        throw CommandProblem(message: "the node is still running after \(Self.leaveTimeout)")
     }
 
     /// Makes the cluster forget a dead member permanently.
