@@ -33,14 +33,15 @@ struct HostSetup {
     private static let seedCount = 5
 
     let hosts: [Host]
+    /// `nil` leaves the limit to the node, which fits it to the unit's `MemoryMax=`.
+    let memory: String?
     private let cluster: String
-    private let memory: String
     private let reads: Reads
     private let secrets: Secrets
 
     /// `list` is `HOST[=ZONE],…`.
     init(
-        hosts list: String, cluster: String, memory: String, reads: Reads, secrets: Secrets
+        hosts list: String, cluster: String, memory: String?, reads: Reads, secrets: Secrets
     ) throws(CommandProblem) {
         (self.cluster, self.memory, self.reads, self.secrets) = (cluster, memory, reads, secrets)
         hosts = try list.split { $0 == "," || $0.isWhitespace }.map(Self.host)
@@ -112,8 +113,7 @@ struct HostSetup {
               bind_addr: "\(any):7946"
               secret_file: \(Self.folder)/secret
 
-            storage:
-              max_memory_mb: \(Self.quoted(memory))
+            \(storage)
 
             resp:
               bind_addr: "\(any):6379"
@@ -125,6 +125,15 @@ struct HostSetup {
               bind_addr: "\(any):7980"
               token_file: \(Self.folder)/token
 
+            """
+    }
+
+    private var storage: String {
+        memory.map { "storage:\n  max_memory_mb: \(Self.quoted($0))" } ?? """
+            # The memory limit is 1 GiB, or less if the unit has a MemoryMax=. To choose it:
+            #
+            #     storage:
+            #       max_memory_mb: 4GB
             """
     }
 

@@ -18,7 +18,9 @@ struct InitCommand {
             "--directory", "FOLDER", "The new folder (default: the name of the cluster).",
             completedBy: .folder),
         CommandOption("--cluster", "NAME", "The nodes' cluster_name (default: gridcache)."),
-        CommandOption("--memory", "SIZE", "Memory limit of each node, such as 4GB (default: 1GB)."),
+        CommandOption(
+            "--memory", "SIZE",
+            "Memory limit of each node, such as 4GB (default: 1GB, or less under MemoryMax=)."),
         CommandOption(
             "--reads", "primary|local",
             "Which node answers a read: the key's primary, which sessions and locks need, or an owner "
@@ -36,7 +38,7 @@ struct InitCommand {
             throw .misuse("--reads must be primary or local")
         }
         setup = try HostSetup(
-            hosts: arguments.operand, cluster: cluster, memory: arguments["--memory"] ?? "1GB", reads: reads,
+            hosts: arguments.operand, cluster: cluster, memory: arguments["--memory"], reads: reads,
             secrets: HostSetup.Secrets {
                 (0..<4).map { _ in SystemEntropy.seed().paddedHexadecimal }.joined()
             })
@@ -80,7 +82,7 @@ struct InitCommand {
             readFile: { _ in bytes }, parse: DocumentReader.read)
         var problems: [ConfigurationProblem] = []
         do throws(ConfigurationProblems) {
-            if case .run(let configuration) = try loader.load(),
+            if case .run(let configuration) = try loader.load(), setup.memory != nil,
                 configuration.origin(of: "storage.max_memory_mb") == .standard
             {
                 throw ConfigurationProblems(problems: [

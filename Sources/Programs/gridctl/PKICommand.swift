@@ -75,6 +75,9 @@ struct PKICommand: Equatable {
                     ca_file: \(directory)/ca.pem
                     certificate_file: \(directory)/\(node).pem
                     key_file: \(directory)/\(node).key
+
+                # Only you can read these files. For the systemd service, name copies that its user can read:
+                #   install --group gridcached --mode 0640 ca.pem \(node).pem \(node).key \(HostSetup.folder)
                 """)
     }
 

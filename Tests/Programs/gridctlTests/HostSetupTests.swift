@@ -5,9 +5,9 @@ import Testing
 
 @Suite("The files of new hosts")
 struct HostSetupTests {
-    private func setup(_ hosts: String, cluster: String = "shop") throws -> HostSetup {
+    private func setup(_ hosts: String, cluster: String = "shop", memory: String? = nil) throws -> HostSetup {
         try HostSetup(
-            hosts: hosts, cluster: cluster, memory: "1GB", reads: .primary,
+            hosts: hosts, cluster: cluster, memory: memory, reads: .primary,
             secrets: HostSetup.Secrets { "planted" })
     }
 
@@ -35,4 +35,14 @@ struct HostSetupTests {
         "A list that is no cluster is refused",
         arguments: [",", "a,A", "a=x,b", "a:7946", "../a", "a/b", "10.0.0.300", "=x"])
     func mistakes(hosts: String) { #expect(throws: CommandProblem.self) { try setup(hosts) } }
+
+    @Test("The memory limit is written only if it was given", arguments: [nil, "4GB"])
+    func memory(limit: String?) throws {
+        let setup = try setup("a", memory: limit)
+        let lines = setup.configuration(of: setup.hosts[0]).split(separator: "\n")
+
+        #expect(
+            lines.filter { $0.hasPrefix("  max_memory_mb") }
+                == (limit == nil ? [] : [#"  max_memory_mb: "4GB""#]))
+    }
 }
