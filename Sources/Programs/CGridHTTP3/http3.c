@@ -291,6 +291,8 @@ cgrid_http3 *cgrid_http3_create(cgrid_quic_session *session, size_t maximum_body
         return NULL;
     }
     cgrid_quic_attach(session, http);
+    // A client may be silent for as long as it waits for a slow answer.
+    cgrid_quic_keep_alive(session);
     return http;
 }
 

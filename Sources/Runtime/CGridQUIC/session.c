@@ -227,8 +227,12 @@ cgrid_quic_session *cgrid_quic_connect(const cgrid_quic_context *context, size_t
         return NULL;
     }
     ngtcp2_conn_set_tls_native_handle(session->connection, session->tls);
-    ngtcp2_conn_set_keep_alive_timeout(session->connection, KEEP_ALIVE_INTERVAL);
+    cgrid_quic_keep_alive(session);
     return session;
+}
+
+void cgrid_quic_keep_alive(cgrid_quic_session *session) {
+    ngtcp2_conn_set_keep_alive_timeout(session->connection, KEEP_ALIVE_INTERVAL);
 }
 
 void cgrid_quic_free(cgrid_quic_session *session) {

@@ -111,6 +111,9 @@ int cgrid_quic_consider(
 cgrid_quic_session *cgrid_quic_connect(const cgrid_quic_context *context, size_t packet_limit, uint64_t now);
 void cgrid_quic_free(cgrid_quic_session *session);
 
+// Has this side ask a silent peer for a sign of life before the idle timeout, as the side that connects does by itself.
+void cgrid_quic_keep_alive(cgrid_quic_session *session);
+
 // How a session stands.
 enum {
     CGRID_QUIC_SHAKING_HANDS,
