@@ -129,4 +129,13 @@ struct CommandLineTests {
 
                 """))
     }
+
+    @Test("The help lists the tuning values of the membership last, as advanced")
+    func advanced() throws {
+        let parts = FullHelp.text.split(separator: "\nAdvanced: membership tuning\n")
+        let flags = parts.map { $0.split(separator: "\n").filter { $0.hasPrefix("  --membership-") } }
+
+        #expect(flags.map(\.count) == [1, 17])
+        #expect(flags.first?.first?.hasPrefix("  --membership-profile ") == true)
+    }
 }

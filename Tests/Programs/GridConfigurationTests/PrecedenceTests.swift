@@ -100,4 +100,27 @@ struct PrecedenceTests {
 
         #expect(configuration.explicitSettings.isEmpty)
     }
+
+    @Test(
+        "The unit's secret serves only a file that names neither a secret nor a certificate",
+        arguments: [
+            ("zone: a", "unit"), ("network: {secret_file: ''}", "unit"),
+            ("network: {secret_file: mine}", "mine"),
+            ("network: {tls: {ca_file: a, certificate_file: b, key_file: c}}", ""),
+        ])
+    func defaultSecret(file: String, expected: String) throws {
+        var sources = ConfigurationSources(file: file)
+        sources.environment = [("GRIDCACHE_DEFAULT_SECRET_FILE", "unit")]
+
+        #expect(try sources.configuration().network.secretFile == expected)
+        #expect(try sources.configuration().warnings.isEmpty)
+    }
+
+    @Test("A variable that a drop-in sets wins over the unit's secret", arguments: ["other", ""])
+    func overriddenSecret(path: String) throws {
+        let sources = ConfigurationSources(
+            environment: ("GRIDCACHE_DEFAULT_SECRET_FILE", "unit"), ("GRIDCACHE_NETWORK_SECRET_FILE", path))
+
+        #expect(try sources.configuration().network.secretFile == path)
+    }
 }

@@ -63,6 +63,7 @@ package struct ConfigurationLoader: Sendable {
         }
         guard problems.isEmpty else { throw ConfigurationProblems(problems: problems) }
 
+        if let path = variables.defaultSecretPath { configuration.adopt(defaultSecretFile: path) }
         configuration.containerByteCount = containerByteCount
         if let containerByteCount { configuration.fitMemory(toContainerOf: containerByteCount) }
         configuration.derive(hostName: hostName)
@@ -144,6 +145,19 @@ extension SidecarConfiguration {
         membership.parameters = profile.configuration
         member.dataPlane.readTimeout = profile.readTimeout
         member.dataPlane.writeTimeout = profile.writeTimeout
+    }
+
+    /// Uses this secret if the file names neither a secret nor a certificate, and no flag or variable says to use none.
+    fileprivate mutating func adopt(defaultSecretFile path: String) {
+        guard !network.authenticatesPeers, let index = Setting.index(of: "network.secret_file") else {
+            return
+        }
+        switch origins[index] {
+        case .flag, .environment: return
+        case .standard, .file:
+            (network.secretFile, templates[index]) = (path, nil)
+            origins[index] = .environment(variable: EnvironmentScanner.defaultSecretVariable)
+        }
     }
 
     /// Fills in the defaults that depend on other values.

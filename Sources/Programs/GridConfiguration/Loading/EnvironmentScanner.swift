@@ -7,10 +7,14 @@ private import GridDocument
 struct EnvironmentScanner {
     static let prefix = "GRIDCACHE_"
     static let fileVariable = "GRIDCACHE_CONFIG"
+    /// Lets the systemd unit supply a secret without overriding the one that the file names.
+    static let defaultSecretVariable = "GRIDCACHE_DEFAULT_SECRET_FILE"
 
     private(set) var layer = SettingLayer()
     /// The file that `GRIDCACHE_CONFIG` names.
     private(set) var filePath: String?
+    /// The file that `GRIDCACHE_DEFAULT_SECRET_FILE` names.
+    private(set) var defaultSecretPath: String?
     private var serviceLinks: [String] = []
 
     /// Reads the variables of `environment`, in the order of their names; of two with one name, the first counts.
@@ -29,6 +33,8 @@ struct EnvironmentScanner {
         let origin = SettingOrigin.environment(variable: name.clippedForMessage)
         if name == Self.fileVariable {
             filePath = text
+        } else if name == Self.defaultSecretVariable {
+            defaultSecretPath = text
         } else if let index = Setting.index(named: name, spelling: Setting.environmentVariable) {
             if let first = layer.assignments.first(where: { $0.index == index }) {
                 layer.problems.append(

@@ -9,7 +9,7 @@ package enum FullHelp {
         ]
         var parts = [introduction, "General\n" + general.joined()]
         let defaults = SidecarConfiguration()
-        for section in Setting.sections {
+        for section in Setting.documentedSections {
             let entries = section.settings.map { setting in
                 entry("\(setting.flag) \(setting.placeholder)", setting.explanation(defaults))
             }
@@ -33,6 +33,9 @@ package enum FullHelp {
           config show   Print every setting; --origin adds where each one was set.
           completion    Print the completion script for bash, zsh or fish.
           manual        Print the manual page.
+
+        For the file of gridcached.service, check and config show use that unit's variables, and check
+        also its user and its sandbox. Without any setting, check takes that file.
 
         Flags override environment variables, which override the file. --resp-bind-addr is the
         variable GRIDCACHE_RESP_BIND_ADDR and the key bind_addr under resp in a file; --config is

@@ -2,9 +2,9 @@ extension Setting {
     /// The page of the documentation about every setting.
     package static var pageText: String {
         let defaults = SidecarConfiguration()
-        return sections.reduce(into: pageIntroduction) { text, section in
-            text +=
-                "\n## \(section.title)\n\n| Setting | Description | Allowed values | Default |\n| --- | --- | --- | --- |\n"
+        return documentedSections.reduce(into: pageIntroduction) { text, section in
+            text += "\n## \(section.title)\n\n" + (section.introduction.map { $0 + "\n\n" } ?? "")
+            text += "| Setting | Description | Allowed values | Default |\n| --- | --- | --- | --- |\n"
             for setting in section.settings { text += setting.pageRow(defaults) }
         }
     }
@@ -51,6 +51,8 @@ extension Setting {
         is the path of a secret, messages show the reference instead of the value.
 
         Shells do not export `HOSTNAME`. Run `export HOSTNAME=$(hostname)`, or add `Environment=HOSTNAME=%H` to the systemd unit.
+
+        `GRIDCACHE_DEFAULT_SECRET_FILE`, which that unit sets, names the secret for a file that names neither one nor a certificate.
 
         """
 

@@ -13,16 +13,18 @@ private import GridStore
 package struct SettingSection: Sendable {
     package let title: String
     package let settings: [Setting]
+    /// What the reference says before the settings.
+    var introduction: String?
 }
 
 extension Setting {
-    /// Every setting, in the order of the reference: maps of a file come after the top level.
+    /// Every setting, in the order of a file: its maps come after the top level.
     package static let sections = [
         SettingSection(title: "Node", settings: node),
         SettingSection(title: "Membership", settings: membership),
         SettingSection(title: "Replication", settings: replication),
         SettingSection(title: "Operations", settings: operations),
-        SettingSection(title: "Failure detection", settings: failureDetection),
+        SettingSection(title: "Failure detection", settings: failureDetection + membershipTuning),
         SettingSection(title: "Network", settings: network),
         SettingSection(title: "Storage", settings: storage),
         SettingSection(title: "Snapshots", settings: snapshot),
@@ -34,6 +36,21 @@ extension Setting {
 
     /// Every setting, in the order of ``sections``.
     package static let all = sections.flatMap(\.settings)
+
+    /// The sections of the reference and of `--help-all`, in which the advanced settings come last.
+    static var documentedSections: [SettingSection] {
+        let advanced = Set(membershipTuning.map(\.path))
+        return sections.map { section in
+            SettingSection(
+                title: section.title, settings: section.settings.filter { !advanced.contains($0.path) })
+        } + [
+            SettingSection(
+                title: "Advanced: membership tuning", settings: membershipTuning,
+                introduction:
+                    "Few clusters need these settings. Choose a `membership.profile` instead (<doc:Deploying>)."
+            )
+        ]
+    }
 
     private static let node = [
         Setting(
@@ -172,7 +189,10 @@ extension Setting {
             .choice(["lan": .lan, "wan": .wan, "local": .local, "fast": .fast]),
             "Preset for the membership settings, read_timeout and write_timeout: lan for one data centre, "
                 + "wan for several regions, local for one machine, fast for failure detection in about a "
-                + "second."),
+                + "second.")
+    ]
+
+    private static let membershipTuning = [
         Setting(
             "membership.min_probe_timeout", \.membership.parameters.minimumProbeTimeout,
             .duration(in: .milliseconds(1)...(.seconds(60))),
