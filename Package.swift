@@ -241,8 +241,9 @@ let programs: [Target] = [
         dependencies: [
             "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCacheS3", "GridCollections",
             "GridCommandLine", "GridCommands", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridDriver", "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication",
-            "GridRuntime", "GridSidecar", "GridSnapshot", "GridStore", "GridTLS", "GridTransport", "GridYAML",
+            "GridDriver", "GridFolder", "GridIdentity", "GridLink", "GridMembership", "GridNode",
+            "GridReplication", "GridRuntime", "GridSidecar", "GridSnapshot", "GridStore", "GridTLS",
+            "GridTransport", "GridYAML",
         ], path: "Sources/Programs/gridcached", swiftSettings: memorySafe),
     .executableTarget(
         name: "gridctl",

@@ -24,6 +24,9 @@ extension GridcachedTests {
             #expect(waiting.text.contains("sees 1 of the 2 members"))
             #expect(try await alpha.connect().call("SET", "a", "b") == .status("OK"))
             for _ in 0..<2 {
+                let lines = try await socket.lines(
+                    until: "STATUS=not ready: the node sees 1 of the 2 members")
+                #expect(lines.dropLast().last == "EXTEND_TIMEOUT_USEC=90000000" && !lines.contains("READY=1"))
                 alpha.send(SIGHUP)
                 #expect(try await !socket.lines(until: "RELOADING=1").contains("READY=1"))
             }

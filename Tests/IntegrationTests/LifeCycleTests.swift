@@ -23,7 +23,11 @@ extension GridcachedTests {
                     "--http-bind-addr", "off",
                 ], environment: ["NOTIFY_SOCKET": socket.path, "WATCHDOG_USEC": "300000"])
 
-            #expect(try await socket.lines(until: "READY=1").first == "READY=1")
+            let start = try await socket.lines(until: "READY=1").dropLast()
+            #expect(
+                start.allSatisfy {
+                    $0.hasPrefix("EXTEND_TIMEOUT_USEC=") || $0.hasPrefix("STATUS=not ready: ")
+                })
             _ = try await socket.lines(until: "STATUS=serving alone")
             _ = try await socket.lines(until: "WATCHDOG=1")
             _ = try await socket.lines(until: "WATCHDOG=1")
@@ -36,6 +40,26 @@ extension GridcachedTests {
             node.send(SIGTERM)
             _ = try await socket.lines(until: "STOPPING=1")
             #expect(try await node.waitForExit() == 0)
+        }
+
+        @Test(
+            "Only a restart under systemd ends with the status that makes systemd start the node again",
+            arguments: [(true, true, 4), (true, false, 0), (false, true, 0)])
+        func restart(isSupervised: Bool, isRestart: Bool, status: Int32) async throws {
+            let socket = try NotifySocket()
+            let node = try ServerProcess(
+                [
+                    "--local-node-id", "solo", "--local-address", "127.0.0.1:0", "--resp-bind-addr", "off",
+                    "--http-bind-addr", "127.0.0.1:0", "--virtual-nodes", "16",
+                ], environment: isSupervised ? ["NOTIFY_SOCKET": socket.path] : [:])
+            if isSupervised { _ = try await socket.lines(until: "READY=1") }
+
+            let output =
+                try await isRestart ? gridctl("leave", "--restart", at: node) : gridctl("leave", at: node)
+
+            #expect(output == "the node has left the cluster and exited\n")
+            #expect(try await node.waitForExit() == status)
+            if isSupervised { _ = try await socket.lines(until: "STOPPING=1") }
         }
 
         @Test("Nodes that start together are ready as soon as they have found each other")

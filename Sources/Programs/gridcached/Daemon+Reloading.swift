@@ -16,11 +16,7 @@ extension Daemon {
     /// If any setting or file is invalid, nothing changes.
     func reload() {
         supervisor.tell(.reloading(since: SystemClock().monotonic))
-        // If the node is not ready yet, `reportToSupervisor()` sends `READY=1` once it is.
-        defer {
-            let overview = node.overview
-            if overview.isReady, overview.awaitedMemberCount == 0 { supervisor.tell(.ready) }
-        }
+        defer { supervisor.tell { $0.afterReload } }
         let latest: SidecarConfiguration
         do throws(ConfigurationProblems) {
             guard case .run(let configuration) = try loader.load() else { return }

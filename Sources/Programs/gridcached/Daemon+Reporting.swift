@@ -1,58 +1,43 @@
 import GridDriver
+import GridNode
 import GridRuntime
 import GridSnapshot
 
 extension Daemon {
-    /// How often the status line is refreshed when the supervisor has no watchdog.
+    /// How often a starting node checks whether it is ready.
+    private static let startInterval = Duration.milliseconds(200)
+    /// How often the status line is refreshed afterwards, when the supervisor has no watchdog.
     private static let statusInterval = Duration.seconds(10)
-    /// How often the progress of a restore is reported to the supervisor.
-    private static let restoreInterval = Duration.seconds(1)
-    /// How long the supervisor is asked to wait each time: systemd's default for a whole start.
-    private static let restoreExtension = Duration.seconds(90)
 
-    /// Notifies the supervisor when the node is ready, then sends status lines and watchdog pings until the task is cancelled.
+    /// Keeps the supervisor informed until the task is cancelled; see ``ServiceProgress``.
     ///
-    /// Watchdog pings depend on no other member, so a partitioned node is not restarted.
+    /// A node whose threads are stuck says nothing, so the start timeout or the watchdog ends it. Watchdog pings depend on no other
+    /// member, so a partitioned node is not restarted.
     func reportToSupervisor() async {
-        guard supervisor.isThere, await waitUntilReady() else { return }
-        supervisor.tell(.ready)
+        guard supervisor.isThere else { return }
         let pause = supervisor.watchdogTimeout.map { $0 / 3 } ?? Self.statusInterval
-        var status = ""
         repeat {
-            if supervisor.watchdogTimeout != nil, await node.isAlive(within: pause) {
-                supervisor.tell(.alive)
+            guard await node.isAlive(within: pause) else { continue }
+            if supervisor.watchdogTimeout != nil, !supervisor.isStarting { supervisor.tell(.alive) }
+            let (obstacle, count) = (readinessObstacle, node.overview.liveMemberCount)
+            supervisor.tell {
+                $0.observe(obstacle: obstacle, memberCount: count, at: SystemClock().monotonic)
             }
-            let count = node.overview.liveMemberCount
-            let latest = count == 1 ? "serving alone" : "serving as one of \(count) members"
-            if latest != status { supervisor.tell(.status(latest)) }
-            status = latest
-        } while await node.loops[0].sleep(for: pause)
+        } while await node.loops[0].sleep(for: supervisor.isStarting ? Self.startInterval : pause)
     }
 
-    private func waitUntilReady() async -> Bool {
-        await withDiscardingTaskGroup { group in
-            group.addTask { await reportRestore() }
-            defer { group.cancelAll() }
-            return await node.waitUntilReady()
+    /// Why the node is not ready; `nil` if it is.
+    private var readinessObstacle: String? {
+        let overview = node.overview
+        if let refusal = overview.refusal {
+            return "the seed \(refusal.seed) refuses this node: \(refusal.reason.explanation)"
         }
-    }
-
-    /// Extends the supervisor's start timeout while the cluster restores a snapshot, until the task is cancelled.
-    ///
-    /// A node that is stuck, or only waits for `min_initial_members`, gets no more time.
-    private func reportRestore() async {
-        guard let snapshots = node.snapshots else { return }
-        repeat {
-            let statistics = snapshots.statistics
-            guard statistics.isRestoring,
-                statistics.restoredID != nil || node.overview.awaitedMemberCount == 0,
-                await node.isAlive(within: Self.statusInterval)
-            else { continue }
-            let progress = statistics.restoredID.map {
-                "restoring snapshot \($0): \(statistics.restorePercentage) %"
-            }
-            supervisor.tell(
-                .starting(within: Self.restoreExtension), .status(progress ?? "looking for a snapshot"))
-        } while await node.loops[0].sleep(for: Self.restoreInterval)
+        if let snapshots = node.snapshots?.statistics, snapshots.isRestoring, let id = snapshots.restoredID {
+            return "the node is restoring snapshot \(id): \(snapshots.restorePercentage) %"
+        }
+        guard overview.isReady else { return "the node has not joined its cluster yet" }
+        guard overview.awaitedMemberCount > 0 else { return nil }
+        let (seen, awaited) = (overview.liveMemberCount, overview.awaitedMemberCount)
+        return "the node sees \(seen) of the \(seen + awaited) members that min_initial_members requires"
     }
 }

@@ -324,9 +324,7 @@ struct Daemon {
             isTold && node.overview.liveMemberCount > 1 ? configuration.http.drainDelay : .zero
         let savingTimeout =
             node.snapshots == nil ? .zero : configuration.snapshot.shutdownTimeout + Self.storeTimeout
-        supervisor.tell(
-            .stopping(within: drainDelay + savingTimeout + leaveLimit + Self.closingTimeout),
-            .status("leaving the cluster"))
+        supervisor.tell { $0.stop(within: drainDelay + savingTimeout + leaveLimit + Self.closingTimeout) }
         let status: ExitStatus
         switch ending {
         case .signal, .operator:
@@ -341,7 +339,7 @@ struct Daemon {
             let isRestart = ending.isRestart ? await maySkipHandoff() : false
             server?.stopAccepting(on: node)
             await node.leave(timeout: leaveTimeout, limit: leaveLimit, isRestart: isRestart)
-            status = .success
+            status = ending.isRestart && supervisor.isThere ? .restart : .success
         case .replaced(let winner):
             log.write(
                 LogEvent(.error, "node.replaced").with("node", winner.id.name)

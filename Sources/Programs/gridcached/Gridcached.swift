@@ -20,11 +20,17 @@ import GridYAML
         var arguments = processArguments()
         if let command = DescriptionCommand(arguments) { return command.run() }
         let task = ProgramTask(takingFrom: &arguments)
+        let service = InstalledService(meantBy: task, arguments)
+        if let problem = service?.imitate() {
+            StandardStream.error.write("\(problem)\n")
+            return .wrongConfiguration
+        }
         let environment = environmentVariables()
         let loader = ConfigurationLoader(
-            arguments: arguments, environment: environment, hostName: hostName(),
-            containerByteCount: ContainerLimits.ofProcess.memoryByteCount, readFile: readWholeFile,
-            parse: DocumentReader.read)
+            arguments: service?.unit.arguments ?? arguments, environment: environment, hostName: hostName(),
+            containerByteCount: service.map(\.unit.memoryByteCount)
+                ?? ContainerLimits.ofProcess.memoryByteCount,
+            readFile: readWholeFile, parse: DocumentReader.read)
         do throws(ConfigurationProblems) {
             switch try loader.load() {
             case .print(let text): StandardStream.output.write(text)
@@ -34,7 +40,7 @@ import GridYAML
                     limitHeapRetention(memoryLimitInBytes: configuration.storage.memoryLimitInBytes)
                     let supervisor = ServiceSupervisor(environment, processID: getpid())
                     return await Daemon.run(configuration, from: loader, for: supervisor)
-                case .check: try check(configuration)
+                case .check: try check(configuration, as: service)
                 case .show(let withOrigins):
                     let lines = configuration.listing(withOrigins: withOrigins)
                     StandardStream.output.write(lines.joined(separator: "\n") + "\n")
@@ -48,8 +54,11 @@ import GridYAML
     }
 
     /// Validates the files that the settings name, and prints the warnings and the verdict.
-    private static func check(_ configuration: SidecarConfiguration) throws(ConfigurationProblems) {
-        for warning in configuration.warnings(with: try configuration.readFiles()) {
+    private static func check(_ configuration: SidecarConfiguration, as service: InstalledService?)
+        throws(ConfigurationProblems)
+    {
+        let doubts = try service?.check(configuration) ?? []
+        for warning in configuration.warnings(with: try configuration.readFiles()) + doubts {
             StandardStream.output.write("warning: \(warning)\n")
         }
         StandardStream.output.write("configuration is valid\n")
@@ -66,4 +75,6 @@ enum ExitStatus: Int32 {
     case wrongConfiguration = 2
     /// Another process runs under this node's name; restarting this one would only displace that process.
     case replaced = 3
+    /// The node shut down gracefully for a restart, which systemd is to carry out; without systemd the status is 0.
+    case restart = 4
 }
