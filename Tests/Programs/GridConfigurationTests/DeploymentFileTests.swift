@@ -34,9 +34,21 @@ struct DeploymentFileTests {
     func unit() throws {
         let unit = try Self.lines(of: "configs/deploy/systemd/gridcached.service")
 
-        #expect(unit.contains("Environment=GRIDCACHE_NETWORK_SECRET_FILE=/etc/gridcached/secret"))
+        #expect(unit.contains("Environment=GRIDCACHE_DEFAULT_SECRET_FILE=/etc/gridcached/secret"))
         #expect(unit.contains("User=gridcached"))
         #expect(!unit.contains { $0.hasPrefix("LoadCredential") || $0.hasPrefix("DynamicUser") })
+    }
+
+    @Test("The unit overrides no setting, and a reload checks the file that the node was started with")
+    func unitSettings() throws {
+        let unit = try Self.lines(of: "configs/deploy/systemd/gridcached.service")
+        let start = try #require(unit.first { $0.hasPrefix("ExecStart=") })
+
+        #expect(!Setting.all.contains { unit.joined().contains($0.environmentVariable) })
+        #expect(
+            unit.first { $0.hasPrefix("ExecReload=") }
+                == start.replacing("ExecStart", with: "ExecReload").replacing(
+                    " --config", with: " check --config"))
     }
 
     @Test("Pods that wait for each other start together, and advertise their IP addresses")

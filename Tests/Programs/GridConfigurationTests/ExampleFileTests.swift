@@ -121,12 +121,14 @@ struct ExampleFileTests {
         #expect(configuration.member.readsFromPrimary)
     }
 
-    @Test("The settings for systemd load with the variable of the unit")
+    @Test("The settings for systemd name the secret, and leave the memory limit to the cgroup")
     func systemd() throws {
         let path = "\(Self.root)/configs/deploy/systemd/gridcached.yaml"
         var sources = ConfigurationSources(file: String(decoding: try readWholeFile(path), as: UTF8.self))
-        sources.environment = [("GRIDCACHE_NETWORK_SECRET_FILE", "/etc/gridcached/secret")]
+        sources.containerByteCount = 256 << 20
 
+        #expect(try sources.configuration().network.secretFile == "/etc/gridcached/secret")
+        #expect(try sources.configuration().storage.memoryLimitInMebibytes <= 128)
         #expect(try sources.configuration().warnings.isEmpty)
         #expect(try sources.configuration().member.readsFromPrimary)
     }
