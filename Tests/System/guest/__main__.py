@@ -1,10 +1,10 @@
-"""Takes the package through its life cycle, and then loads a node under `MemoryMax`."""
+"""Takes the package through its life cycle, its sandbox and a lone start, then under `MemoryMax`."""
 
 import shutil
 import socket
 import sys
 
-from Tests.System.guest import life_cycle, memory, service
+from Tests.System.guest import life_cycle, memory, readiness, sandbox, service
 from Tests.System.guest.shell import run
 from Tests.System.rig import program
 from Tests.System.rig.resp import CheckError
@@ -17,7 +17,7 @@ def check() -> list[str]:
     shutil.copytree("runtime", "/usr/local/lib", dirs_exist_ok=True)
     run("ldconfig")
     try:
-        for stage in life_cycle.STAGES:
+        for stage in (*life_cycle.STAGES, life_cycle.install, *sandbox.STAGES, *readiness.STAGES):
             stage()
             print("ok:", stage.__name__)
         return memory.check()

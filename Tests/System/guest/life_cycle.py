@@ -3,8 +3,8 @@
 from pathlib import Path
 
 from Tests.System.guest import service
-from Tests.System.guest.service import MEBIBYTE, SECRET, SETTINGS, show, systemctl
-from Tests.System.guest.shell import eventually, expect, run
+from Tests.System.guest.service import MEBIBYTE, SECRET, SETTINGS, UNIT, show, systemctl
+from Tests.System.guest.shell import eventually, expect, expect_failure, run
 
 
 def _processes() -> list[str]:
@@ -45,6 +45,29 @@ def reload() -> None:
     expect("GET", service.call("GET", "greeting"), b"hello")
 
 
+def refused_reload() -> None:
+    """A reload with an invalid file fails, and the node goes on."""
+    process, settings = show("MainPID"), SETTINGS.read_text()
+    SETTINGS.write_text(settings + "log: {level: loud}\n")
+    expect_failure("failed", "systemctl", "reload", UNIT)
+    SETTINGS.write_text(settings)
+    eventually("the journal names the mistake", lambda: "log.level" in service.journal(), True)
+    expect("the process", show("MainPID"), process)
+    service.expect_serving()
+
+
+def leave() -> None:
+    """systemd starts the node again after `gridctl leave --restart`, but not after `gridctl leave`."""
+    run("gridctl", "leave", "--restart")
+    eventually(
+        "the restarts and the state", lambda: (show("NRestarts"), show("ActiveState")), ("1", "active")
+    )
+    run("gridctl", "leave")
+    eventually("the unit's state", lambda: show("ActiveState"), "inactive")
+    expect("the failures in the journal", service.failures(), [])
+    systemctl("start")
+
+
 def upgrade() -> None:
     """An upgrade restarts the node from the new program, and keeps the configuration and the secret."""
     version, process, files = _version(), show("MainPID"), (SETTINGS.read_text(), SECRET.read_text())
@@ -81,4 +104,4 @@ def purge() -> None:
     expect("the files in /etc", run("find", "/etc", "-name", "*gridcache*"), "")
 
 
-STAGES = (install, start, reload, upgrade, crash, purge)
+STAGES = (install, start, reload, refused_reload, leave, upgrade, crash, purge)

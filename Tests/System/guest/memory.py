@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
 
-from Tests.System.guest import life_cycle, service
+from Tests.System.guest import service
 from Tests.System.guest.service import MEBIBYTE, UNIT, show, systemctl
 from Tests.System.guest.shell import expect, run
 from Tests.System.rig.resp import CheckError
@@ -83,7 +83,6 @@ def _survive(load: Callable[[], None]) -> None:
 
 def check() -> list[str]:
     """Each load gets a new node, because a cgroup's peak cannot be reset. Returns the findings."""
-    life_cycle.install()
     drop_in = Path(f"/run/systemd/system/{UNIT}.d/memory.conf")
     drop_in.parent.mkdir(exist_ok=True)
     drop_in.write_text(f"[Service]\nMemoryMax={MEMORY_MAX}\n")

@@ -1,9 +1,10 @@
 """The packaged service, as an operator and a client see it."""
 
-from contextlib import closing
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
 from pathlib import Path
 
-from Tests.System.guest.shell import TIMEOUT_SECONDS, expect, run
+from Tests.System.guest.shell import TIMEOUT_SECONDS, attempt, expect, run
 from Tests.System.rig.resp import Argument, CheckError, Reply, RESPClient
 
 UNIT = "gridcached.service"
@@ -19,6 +20,18 @@ def systemctl(*command: str) -> str:
 def show(name: str) -> str:
     """A property of the unit."""
     return systemctl("show", "--value", "--property", name)
+
+
+@contextmanager
+def configured(text: str) -> Iterator[None]:
+    """Replaces the configuration for a while, and leaves the service stopped."""
+    original = SETTINGS.read_text()
+    SETTINGS.write_text(text)
+    yield
+    systemctl("stop")
+    # This fails for a unit that systemd has unloaded, and so has nothing to reset.
+    attempt("systemctl", "reset-failed", UNIT)
+    SETTINGS.write_text(original)
 
 
 def journal() -> str:
