@@ -22,6 +22,27 @@ tests:
               description: >-
                 The network is partitioned, possibly asymmetrically. Both sides keep serving; when the
                 partition heals, the last write of each key wins.
+  - name: Clusters with the same job in two namespaces are judged apart
+    interval: 1m
+    input_series:
+      - {series: 'gridcache_members{namespace="shop", job="cache", instance="a", state="alive"}', values: "5x20"}
+      - {series: 'gridcache_members{namespace="test", job="cache", instance="b", state="alive"}', values: "3x20"}
+      - {series: 'gridcache_ready{namespace="shop", job="cache", instance="a"}', values: "1x20"}
+      - {series: 'gridcache_ready{namespace="test", job="cache", instance="b"}', values: "1x10 stale"}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="GridCacheClusterDown", namespace="test"}', value: 1}]
+  - name: Replicas that stay missing fire one alert for the cluster, and a restart fires none
+    interval: 1m
+    input_series:
+      - {series: 'gridcache_missing_replicas{job="short", instance="a"}', values: "0 1x10"}
+      - {series: 'gridcache_missing_replicas{job="short", instance="b"}', values: "0 1x10"}
+      - {series: 'gridcache_missing_replicas{job="restarted", instance="c"}', values: "0x5 1 1 1 0 0"}
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="GridCacheReplicasMissing", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{job="short"}', value: 1}]
   - name: A held-down node fires the alert although it is ready
     interval: 1m
     input_series:

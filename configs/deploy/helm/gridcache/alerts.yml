@@ -1,4 +1,4 @@
-# Alerts for GridCache. Each one gives its meaning and the remedy. Scrape each cluster under its own job name.
+# Alerts for GridCache. Each one gives its meaning and the remedy. Give each cluster its own job or namespace label.
 
 groups:
   - name: gridcache
@@ -32,7 +32,8 @@ groups:
 
       - alert: GridCacheClusterDown
         expr: >-
-          (count by (job) (last_over_time(gridcache_ready[1d])) unless count by (job) (gridcache_ready))
+          (count by (namespace, job) (last_over_time(gridcache_ready[1d]))
+          unless count by (namespace, job) (gridcache_ready))
           or on () absent(gridcache_ready)
         for: 1m
         labels: {severity: critical}
@@ -48,12 +49,23 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has declared {{ $value }} members dead"
           description: >-
-            Their keys have fewer replicas until the handoff completes. List them with gridctl members and
-            restart them; a member that does not return is forgotten after a day.
+            List them with gridctl members and restart them; a member that does not return is forgotten after
+            a day.
+
+      - alert: GridCacheReplicasMissing
+        expr: max by (namespace, job) (gridcache_missing_replicas) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Each key of {{ $labels.job }} lacks {{ $value }} of its replicas"
+          description: >-
+            Members have failed, and fewer than replica_count remain. Restart or replace them, or run
+            'gridctl forget' for those that will not return.
 
       - alert: GridCacheMembersDisagree
         expr: >-
-          max by (job) (gridcache_members{state="alive"}) - min by (job) (gridcache_members{state="alive"}) > 0
+          max by (namespace, job) (gridcache_members{state="alive"})
+          - min by (namespace, job) (gridcache_members{state="alive"}) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -72,7 +84,7 @@ groups:
 
       - alert: GridCacheCommandsSlow
         expr: >-
-          histogram_quantile(0.99, sum by (job, instance, le) (rate(gridcache_command_duration_seconds_bucket{family!="other"}[5m]))) > 0.1
+          histogram_quantile(0.99, sum by (namespace, job, instance, le) (rate(gridcache_command_duration_seconds_bucket{family!="other"}[5m]))) > 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -83,8 +95,8 @@ groups:
 
       - alert: GridCacheCommandsFailing
         expr: >-
-          sum by (job, instance, cause) (rate(gridcache_command_errors_total{cause=~"timeout|unavailable|out_of_memory"}[5m]))
-          > on (job, instance) group_left 0.001 * rate(gridcache_commands_total[5m])
+          sum by (namespace, job, instance, cause) (rate(gridcache_command_errors_total{cause=~"timeout|unavailable|out_of_memory"}[5m]))
+          > on (namespace, job, instance) group_left 0.001 * rate(gridcache_commands_total[5m])
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -95,7 +107,7 @@ groups:
 
       - alert: GridCacheReplicationSlow
         expr: >-
-          histogram_quantile(0.99, sum by (job, instance, peer, le) (rate(gridcache_replication_lag_seconds_bucket[5m]))) > 2
+          histogram_quantile(0.99, sum by (namespace, job, instance, peer, le) (rate(gridcache_replication_lag_seconds_bucket[5m]))) > 2
         for: 10m
         labels: {severity: warning}
         annotations:

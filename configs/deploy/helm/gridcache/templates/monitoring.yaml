@@ -31,5 +31,13 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- .Files.Get "alerts.yml" | fromYaml | toYaml | nindent 2 }}
+  {{- /* Each release has its own copy of the rules, so each copy selects only that release's series. */}}
+  {{- $alerts := .Files.Get "alerts.yml" | fromYaml }}
+  {{- $release := printf "namespace=%q, job=%q" .Release.Namespace (include "gridcache.name" .) }}
+  {{- range $alerts.groups }}
+  {{- range .rules }}
+  {{- $_ := set . "expr" (regexReplaceAll "gridcache_[a-z0-9_]+" .expr (printf "${0}{%s}" $release) | replace "}{" ", ") }}
+  {{- end }}
+  {{- end }}
+  {{- toYaml $alerts | nindent 2 }}
 {{- end }}
