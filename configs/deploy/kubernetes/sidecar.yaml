@@ -67,8 +67,6 @@ spec:
     spec:
       # The app's own shutdown, then snapshot.shutdown_timeout (one minute by default), max_leave_time and a margin.
       terminationGracePeriodSeconds: 210
-      securityContext:
-        fsGroup: 10001
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -113,9 +111,9 @@ spec:
           resources:
             requests: {cpu: 250m, memory: 512Mi}
             limits: {cpu: "1", memory: 512Mi}
+          # The user is that of the image, or the one that OpenShift assigns.
           securityContext:
             runAsNonRoot: true
-            runAsUser: 10001
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
@@ -132,7 +130,8 @@ spec:
         - name: cache-configuration
           configMap: {name: app-cache}
         - name: cache-secret
-          secret: {secretName: app-cache, defaultMode: 0440}
+          # Only the node's container mounts it.
+          secret: {secretName: app-cache, defaultMode: 0444}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
