@@ -39,11 +39,11 @@ struct DeploymentFileTests {
         #expect(!unit.contains { $0.hasPrefix("LoadCredential") || $0.hasPrefix("DynamicUser") })
     }
 
-    @Test("Pods that wait for each other start together, and advertise their IP addresses")
+    @Test("Pods are replaced one at a time, find each other while unready, and advertise their IP addresses")
     func statefulSet() throws {
         let manifest = try Self.lines(of: "configs/deploy/kubernetes/gridcached.yaml")
 
-        #expect(manifest.contains("  podManagementPolicy: Parallel"))
+        #expect(manifest.contains("  podManagementPolicy: OrderedReady"))
         #expect(manifest.contains("  publishNotReadyAddresses: true"))
         #expect(manifest.contains { $0.hasSuffix("value: $(POD_IP):7946") })
     }

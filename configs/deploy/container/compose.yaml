@@ -14,7 +14,7 @@ x-node: &node
   # Covers snapshot.shutdown_timeout (one minute by default) and max_leave_time.
   stop_grace_period: 600s
   secrets: [secret]
-  # Asks /readyz, so that an app can depend on a node with "condition: service_healthy". The image has no HTTP client but bash.
+  # Asks /readyz, so that an app can depend on a node with "condition: service_healthy".
   healthcheck:
     test:
       - CMD

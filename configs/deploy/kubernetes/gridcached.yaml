@@ -88,6 +88,33 @@ data:
     storage:
       max_memory_mb: 1024
 ---
+# A pod that stops reads its StatefulSet, to tell a rollout from a scale-down.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: gridcached
+  labels:
+    app: "gridcached"
+    app.kubernetes.io/name: gridcache
+    app.kubernetes.io/instance: "gridcached"
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: ["gridcached"]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: gridcached
+  labels:
+    app: "gridcached"
+    app.kubernetes.io/name: gridcache
+    app.kubernetes.io/instance: "gridcached"
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: "gridcached"}
+subjects:
+  - {kind: ServiceAccount, name: "gridcached"}
+---
 # Gives each node a DNS name and serves as the seed for all of them. Nodes must find each other before they
 # are ready, so addresses that are not ready are published too.
 apiVersion: v1
@@ -134,9 +161,7 @@ metadata:
 spec:
   serviceName: gridcached-members
   replicas: 3
-  # min_initial_members needs Parallel: with OrderedReady the first pod would wait for a second that never starts.
-  # A rolling update still waits for each node to be ready.
-  podManagementPolicy: Parallel
+  podManagementPolicy: OrderedReady
   # Gives the other nodes time to resync before the next pod is replaced.
   minReadySeconds: 15
   selector:
@@ -148,7 +173,7 @@ spec:
         app.kubernetes.io/instance: gridcached
         app.kubernetes.io/name: gridcache
       annotations:
-        checksum/settings: 0b20ab0c7d7d95ab4d39ae985dbb13ce7085715f7d99afbee6e47e1a9a986de0
+        checksum/settings: 01d6044d96f70bff94f9f8865253f28f082f69ecf972c3cea32b7acd0d14c7b9
         config.linkerd.io/opaque-ports: "6379"
         config.linkerd.io/skip-inbound-ports: 7946,6380,26379
         config.linkerd.io/skip-outbound-ports: "7946"
@@ -193,6 +218,8 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            - name: POD_REVISION
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-revision-hash']"}}
             # Not the pod's DNS name, whose old address stays cached after a restart.
             - name: GRIDCACHE_LOCAL_ADDRESS
               value: $(POD_IP):7946
@@ -210,9 +237,62 @@ spec:
             timeoutSeconds: 6
             failureThreshold: 3
           readinessProbe:
-            httpGet: {path: /readyz, port: http}
+            exec:
+              command:
+                - bash
+                - -c
+                - |
+                  # The readiness probe: /readyz, with one exception. Kubernetes creates a pod only when the earlier ones are ready, so a
+                  # node that awaits min_initial_members passes until the last pod that it needs has an address.
+                  # Arguments: the StatefulSet, and the file of the HTTP token if there is one.
+                  get() {
+                      exec 3<>"/dev/tcp/$POD_IP/7980" && printf 'GET %s HTTP/1.0\r\nAuthorization: Bearer %s\r\n\r\n' "$1" "${2-}" >&3 && cat <&3
+                  }
+                  reply=$(get /readyz) || exit 1
+                  [[ $reply != HTTP/1.?\ 200\ * ]] || exit 0
+                  echo "${reply##*$'\n'}"
+                  metrics=$(get /metrics "${2:+$(head -n 1 "$2")}")
+                  [[ $metrics =~ gridcache_awaited_members\ ([1-9][0-9]*) ]] || exit 1
+                  awaited=${BASH_REMATCH[1]}
+                  [[ $metrics =~ gridcache_members\{state=\"alive\"\}\ ([0-9]+) ]] || exit 1
+                  last=$((BASH_REMATCH[1] + awaited - 1))
+                  domain=$1-members.$NAMESPACE.svc
+                  # The name of the service shows that DNS works.
+                  ((${GRIDCACHE_LOCAL_NODE_ID##*-} < last)) && getent ahosts "$domain" >/dev/null && ! getent ahosts "$1-$last.$domain" >/dev/null
+                - "ready"
+                - "gridcached"
+            timeoutSeconds: 5
             periodSeconds: 2
             failureThreshold: 1
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - bash
+                  - -c
+                  - |
+                    # The preStop hook: stops the node for a restart if a rollout is replacing its pod. In any other case, and after any
+                    # error, the SIGTERM that follows makes the node hand off.
+                    # Arguments: the StatefulSet, and the file of the HTTP token if there is one.
+                    set -euo pipefail
+                    request() {
+                        printf 'Authorization: Bearer %s\n' "${1:+$(head -n 1 "$1")}" |
+                            curl --silent --show-error --fail --noproxy '*' --max-time 3 --header @- "${@:2}"
+                    }
+                    account=/etc/gridcached-account
+                    url=https://kubernetes.default.svc:$KUBERNETES_SERVICE_PORT/apis/apps/v1/namespaces/$NAMESPACE/statefulsets/$1
+                    # The controller deletes the first pod before it writes the status.
+                    for _ in 1 2 3 4; do
+                        is_rollout=$(request "$account/token" --cacert "$account/ca.crt" "$url" |
+                            jq --argjson ordinal "${GRIDCACHE_LOCAL_NODE_ID##*-}" --arg revision "$POD_REVISION" '
+                                select(.status.observedGeneration == .metadata.generation)
+                                | .metadata.deletionTimestamp == null and $ordinal < .spec.replicas and .status.updateRevision != $revision')
+                        [[ -z $is_rollout ]] || break
+                        sleep 1
+                    done
+                    [[ $is_rollout != true ]] || request "${2-}" --request PUT 'http://127.0.0.1:7980/v1/leave?restart=true'
+                  - "stop"
+                  - "gridcached"
           # A third more than the cache, and room for the program and for the largest values in transit.
           resources:
             requests: {cpu: "0.5", memory: 1621Mi}
@@ -224,8 +304,14 @@ spec:
           volumeMounts:
             - {name: configuration, mountPath: /etc/gridcached}
             - {name: secret, mountPath: /etc/gridcached-secret}
+            - {name: account, mountPath: /etc/gridcached-account}
       volumes:
         - name: configuration
           configMap: {name: gridcached}
         - name: secret
           secret: {secretName: "gridcached", defaultMode: 0440}
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap: {name: kube-root-ca.crt}

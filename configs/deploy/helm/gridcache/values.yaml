@@ -1,19 +1,30 @@
 # Build the image from configs/deploy/container/Containerfile.
 image:
   repository: gridcached
+  # Quote a tag such as "1.0", which YAML reads as the number 1.
   tag: latest
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# The number of nodes.
+# The number of pods, each with one node.
 replicas: 3
 # The memory limit of each node's cache, in Mi or Gi. The container's memory and the time for a stop follow from it.
 memory: 1Gi
 # The CPU request of each node, in cores or such as 500m. The number of I/O threads follows from it.
 cpu: 1
-# Copies of each key. Neither this nor the cluster's name (default: the release's) can change while the cluster runs.
-replicaCount: 3
+# How many nodes hold each key (default: 3; formerly replicaCount). Neither this nor the cluster's name (default: the
+# release's) can change while the cluster runs.
+copiesPerKey: null
 clusterName: ""
+
+# OrderedReady starts and stops one pod at a time. Parallel starts all at once, but a rollout can then stop a pod while
+# another is unready. The default is the policy of the installed StatefulSet, or else OrderedReady.
+podManagementPolicy: ""
+# With true, a rollout hands off each node's keys as a scale-down does. It takes longer, but no key lacks a copy
+# meanwhile if there are more pods than copies. The chart then needs no Role.
+alwaysHandOff: false
+# Whether pods run as user and group 10001, or as the platform chooses. The default is true, except on OpenShift.
+fixedUser: null
 
 # Which node answers a read:
 #   primary  The key's primary, so no read lags. Sessions, locks and connection pools need this.
@@ -64,6 +75,8 @@ monitoring:
 # Admits only pods labelled gridcache-client: "true" to the Redis ports, and only one namespace to the HTTP port.
 networkPolicy:
   enabled: false
+  # The namespaces whose labelled pods are admitted, besides that of the release.
+  clientNamespaces: []
   monitoringNamespace: monitoring
 
 # Further settings of gridcached, nested as in its file. They override what the chart derives.

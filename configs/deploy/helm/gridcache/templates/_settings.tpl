@@ -36,11 +36,29 @@ primary
 {{- end -}}
 {{- end }}
 
+{{/*
+replicaCount is the former name, which other charts use for the number of pods. A release that runs with it may keep it,
+as 'helm upgrade --reuse-values' does with the former default.
+*/}}
+{{- define "gridcache.copiesPerKey" -}}
+{{- $count := .Values.copiesPerKey | default .Values.replicaCount | default 3 | int -}}
+{{- with .Values.replicaCount | int -}}
+{{- if ne . $count -}}
+{{- fail (printf "copiesPerKey is %d, but its former name replicaCount is %d; remove replicaCount" $count .) -}}
+{{- end -}}
+{{- $installed := get (include "gridcache.installedSettings" $ | fromYaml) "replica_count" | int -}}
+{{- if and (gt . (int $.Values.replicas)) (ne . $installed) (not $.Values.copiesPerKey) -}}
+{{- fail (printf "replicaCount is the number of copies of each key, and %d exceeds the %d pods. Set replicas for the number of pods, or copiesPerKey for the copies" . (int $.Values.replicas)) -}}
+{{- end -}}
+{{- end -}}
+{{- $count -}}
+{{- end }}
+
 {{/* What the chart derives for the configuration file. */}}
 {{- define "gridcache.derivedSettings" -}}
 {{- $any := ternary "[::]" "0.0.0.0" .Values.ipv6 -}}
 cluster_name: {{ .Values.clusterName | default (include "gridcache.name" .) | quote }}
-replica_count: {{ .Values.replicaCount }}
+replica_count: {{ include "gridcache.copiesPerKey" . }}
 # A pod that cannot join stays unready, which stops a rollout.
 min_initial_members: {{ min 2 .Values.replicas }}
 {{- if eq (include "gridcache.reads" .) "primary" }}

@@ -18,6 +18,12 @@ spec:
     - from:
         - podSelector:
             matchLabels: {gridcache-client: "true"}
+        {{- range .Values.networkPolicy.clientNamespaces }}
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: {{ quote . }}}
+          podSelector:
+            matchLabels: {gridcache-client: "true"}
+        {{- end }}
       ports: [{port: redis}{{ if .Values.sentinel.enabled }}, {port: sentinel}{{ if .Values.sentinel.dataPort }}, {port: sentinel-data}{{ end }}{{ end }}]
     - from:
         - namespaceSelector:

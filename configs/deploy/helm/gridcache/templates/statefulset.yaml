@@ -1,5 +1,10 @@
 {{- $name := include "gridcache.name" . -}}
 {{- $mebibytes := include "gridcache.mebibytes" . -}}
+{{- /* OpenShift admits only the user and group that it assigns. */ -}}
+{{- $isOpenShift := .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
+{{- $hasFixedUser := ternary .Values.fixedUser (not $isOpenShift) (kindIs "bool" .Values.fixedUser) -}}
+{{- $secretMode := ternary "0440" "0444" $hasFixedUser -}}
+{{- include "gridcache.checkUpgrade" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -9,9 +14,7 @@ metadata:
 spec:
   serviceName: {{ $name }}-members
   replicas: {{ .Values.replicas }}
-  # min_initial_members needs Parallel: with OrderedReady the first pod would wait for a second that never starts.
-  # A rolling update still waits for each node to be ready.
-  podManagementPolicy: Parallel
+  podManagementPolicy: {{ include "gridcache.podManagementPolicy" . }}
   # Gives the other nodes time to resync before the next pod is replaced.
   minReadySeconds: 15
   selector:
@@ -23,8 +26,9 @@ spec:
       annotations:
         {{- /* Members authenticate and encrypt by themselves, and must reach each other without a mesh's proxy. */}}
         {{- /* The ports for Sentinel clients tell them apart by their addresses, which a proxy would hide. */}}
+        {{- /* A running node no longer needs min_initial_members, so scaling to one pod does not restart and empty it. */}}
         {{- $annotations := dict
-          "checksum/settings" (include "gridcache.settings" . | sha256sum)
+          "checksum/settings" (omit (include "gridcache.settings" . | fromYaml) "min_initial_members" | toYaml | sha256sum)
           "traffic.sidecar.istio.io/excludeInboundPorts" "7946,6380,26379" "traffic.sidecar.istio.io/excludeOutboundPorts" "7946"
           "config.linkerd.io/skip-inbound-ports" "7946,6380,26379" "config.linkerd.io/skip-outbound-ports" "7946"
           "config.linkerd.io/opaque-ports" "6379" }}
@@ -40,8 +44,10 @@ spec:
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
+        {{- if $hasFixedUser }}
         runAsUser: 10001
         fsGroup: 10001
+        {{- end }}
         seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints:
         {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
@@ -64,7 +70,8 @@ spec:
       {{- end }}
       containers:
         - name: gridcached
-          image: {{ printf "%s:%s" .Values.image.repository .Values.image.tag | quote }}
+          {{- $tag := .Values.image.tag }}
+          image: {{ printf "%s:%v" .Values.image.repository (ternary $tag (int64 $tag) (kindIs "string" $tag)) | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: ["--config", "/etc/gridcached/gridcached.yaml"]
           env:
@@ -77,12 +84,16 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            {{- if include "gridcache.skipsHandoff" . }}
+            - name: POD_REVISION
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-revision-hash']"}}
+            {{- end }}
             # Not the pod's DNS name, whose old address stays cached after a restart.
             - name: GRIDCACHE_LOCAL_ADDRESS
               value: {{ ternary "'[$(POD_IP)]:7946'" "$(POD_IP):7946" .Values.ipv6 }}
             - name: GRIDCACHE_SEED_ADDRS
               value: {{ $name }}-members.$(NAMESPACE).svc:7946
-            {{- if and .Values.tls.existingSecret (or .Values.sentinel.enabled .Values.clusterMode.enabled) }}
+            {{- if include "gridcache.announcesNames" . }}
             # Clients verify the name that they are sent to.
             - name: GRIDCACHE_RESP_ANNOUNCE_ADDR
               value: $(GRIDCACHE_LOCAL_NODE_ID).{{ $name }}-members.$(NAMESPACE).svc:6379
@@ -101,17 +112,7 @@ spec:
             - {name: sentinel-data, containerPort: 6380}
             {{- end }}
             {{- end }}
-          # Neither probe depends on other members for long, so a partition causes no restarts. /livez also
-          # succeeds while the node restores a snapshot, however long that takes.
-          livenessProbe:
-            httpGet: {path: /livez, port: http}
-            periodSeconds: 10
-            timeoutSeconds: 6
-            failureThreshold: 3
-          readinessProbe:
-            httpGet: {path: /readyz, port: http}
-            periodSeconds: 2
-            failureThreshold: 1
+          {{- include "gridcache.lifecycle" . | nindent 10 }}
           # A third more than the cache, and room for the program and for the largest values in transit.
           {{- $limit := add (div (mul $mebibytes 4) 3) 256 }}
           resources:
@@ -124,6 +125,9 @@ spec:
           volumeMounts:
             - {name: configuration, mountPath: /etc/gridcached}
             - {name: secret, mountPath: /etc/gridcached-secret}
+            {{- if include "gridcache.skipsHandoff" . }}
+            - {name: account, mountPath: /etc/gridcached-account}
+            {{- end }}
             {{- if .Values.tls.existingSecret }}
             - {name: tls, mountPath: /etc/gridcached-tls}
             {{- end }}
@@ -134,10 +138,17 @@ spec:
         - name: configuration
           configMap: {name: {{ $name }}}
         - name: secret
-          secret: {secretName: {{ include "gridcache.secretName" . | quote }}, defaultMode: 0440}
+          secret: {secretName: {{ include "gridcache.secretName" . | quote }}, defaultMode: {{ $secretMode }}}
+        {{- if include "gridcache.skipsHandoff" . }}
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap: {name: kube-root-ca.crt}
+        {{- end }}
         {{- with .Values.tls.existingSecret }}
         - name: tls
-          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+          secret: {secretName: {{ quote . }}, defaultMode: {{ $secretMode }}}
         {{- end }}
         {{- with .Values.snapshots.existingClaim }}
         - name: snapshots
