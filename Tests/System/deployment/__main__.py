@@ -3,7 +3,7 @@
 import tempfile
 from pathlib import Path
 
-from Tests.System.deployment import chart, hosts
+from Tests.System.deployment import chart, hosts, rollouts
 from Tests.System.deployment.machines import Site
 from Tests.System.rig import program
 from Tests.System.rig.network import Sandbox
@@ -14,8 +14,13 @@ CASES = (
     hosts.local_reads,
     chart.acceptance,
     chart.choice_of_reads,
-    chart.default_by_ipv4,
-    chart.fullest_by_ipv6,
+    chart.rendering,
+    chart.alerts_of_two_releases,
+    rollouts.default_by_ipv4,
+    rollouts.other_stops_hand_off,
+    rollouts.whole_cluster_restarts,
+    rollouts.upgrade_from_parallel,
+    rollouts.fullest_by_ipv6,
 )
 
 
@@ -24,7 +29,10 @@ def check() -> list[str]:
     parser = program.bare_parser(__doc__)
     parser.add_argument("--binaries", type=Path, required=True, help="the folder of gridcached and gridctl")
     parser.add_argument(
-        "--tools", type=Path, required=True, help="the folder of helm, kubectl, kube-apiserver and etcd"
+        "--tools",
+        type=Path,
+        required=True,
+        help="the folder of helm, kubectl, etcd and the servers of Kubernetes",
     )
     parser.add_argument("cases", nargs="*", metavar="CASE", help=f"some of {', '.join(names)}")
     options = parser.parse_args()

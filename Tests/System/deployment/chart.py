@@ -1,31 +1,25 @@
-"""The Helm chart, installed in a real API server."""
+"""What the Helm chart renders, and what it refuses."""
 
 import json
-import ssl
-from contextlib import ExitStack, closing
-from http import HTTPStatus
-from pathlib import Path
-from typing import TypeAlias
+import re
 
-from Tests.System.deployment.api_server import APIServer
-from Tests.System.deployment.clients import Client, await_health, http_status
+from Tests.System.deployment.api_server import APIServer, Object
 from Tests.System.deployment.machines import Site, require
-from Tests.System.deployment.pods import ZONES, StatefulSet, secret_files
-from Tests.System.deployment.sessions import require_fresh_reads
+from Tests.System.deployment.release import CHART, NAME, Values, helm, require_refusal
 from Tests.System.rig.network import tool
 
-Values: TypeAlias = dict[str, object]
-
-FILES = Path(__file__).resolve().parents[3] / "configs/deploy"
-CHART = FILES / "helm/gridcache"
-RELEASE = "cache"
+MANIFESTS = CHART.parents[1] / "kubernetes"
 SMALLEST: Values = {"replicas": 1, "replicaCount": 1, "memory": "32Mi", "cpu": "100m"}
-IN_BUCKET: Values = {"snapshots": {"url": "s3://bucket/cache"}, "auth": {"existingSecret": "own"}}
+IN_BUCKET: Values = {
+    "snapshots": {"url": "s3://bucket/cache"},
+    "auth": {"existingSecret": "own"},
+    "alwaysHandOff": True,
+}
 FULLEST: Values = {
     "image": {"repository": "example/gridcached", "tag": "1", "pullSecrets": ["registry"]},
     "memory": "16Gi",
     "cpu": 2.5,
-    "replicaCount": 2,
+    "copiesPerKey": 2,
     "clusterName": "shop",
     "ipv6": True,
     "sentinel": {"enabled": True, "names": ["shop"]},
@@ -51,11 +45,31 @@ MISTAKES: list[tuple[Values, str]] = [
     ({"memory": "8Mi"}, "at least 32Mi"),
     ({"settings": {"storage": {"max_memory_mb": 8192}}}, "set memory instead"),
     ({"replica": 5}, "replica"),
+    ({"replicaCount": 5}, "5 exceeds the 3 pods. Set replicas"),
+    ({"replicaCount": 3, "copiesPerKey": 2}, "remove replicaCount"),
+    ({"image": {"tag": 1.5}}, "tag"),
+    ({"networkPolicy": {"clientNamespaces": ["*"]}}, "clientNamespaces"),
     ({"auth": {"enabled": False}}, "networkPolicy.enabled"),
     ({"tls": {"verifyClients": True}}, "tls.existingSecret"),
     ({"snapshots": {"url": "s3://a", "existingClaim": "b"}}, "not both"),
     ({"reads": "zone"}, "reads"),
     ({"reads": "local", "settings": {"read_from_primary": True}}, "not both"),
+]
+OPENSHIFT = ["--api-versions=security.openshift.io/v1"]
+FIXED_USER = "runAsUser|fsGroup|defaultMode: 0440"
+# Values, flags of Helm, a pattern, and whether the result has it.
+RENDERINGS: list[tuple[Values, list[str], str, bool]] = [
+    ({}, ["--set=image.tag=812"], '"gridcached:812"', True),
+    ({"image": {"tag": 20270104}}, [], '"gridcached:20270104"', True),
+    ({"image": {"tag": "0.4.0"}}, [], '"gridcached:0.4.0"', True),
+    ({"replicas": 1}, [], "replica_count: 3", True),
+    ({"replicaCount": 2}, [], "replica_count: 2", True),
+    ({"copiesPerKey": 5}, [], "replica_count: 5", True),
+    ({}, [], "runAsUser: 10001", True),
+    ({}, OPENSHIFT, FIXED_USER, False),
+    ({"fixedUser": False}, [], FIXED_USER, False),
+    ({"fixedUser": True}, OPENSHIFT, "runAsUser: 10001", True),
+    ({"alwaysHandOff": True}, [], "preStop|Role|serviceAccountToken", False),
 ]
 # Values, and whether the nodes then read from the primary.
 READS: list[tuple[Values, bool]] = [
@@ -75,21 +89,23 @@ READS: list[tuple[Values, bool]] = [
 ]
 
 
-def helm(site: Site, values: Values, *command: str) -> str:
-    (site.folder / "values.json").write_text(json.dumps(values))
-    return site.run(site.tools / "helm", *command, CHART, "--values=values.json")
-
-
 def acceptance(site: Site) -> None:
     api = APIServer(site)
     apply = ("apply", "--dry-run=server", "--validate=strict", "--warnings-as-errors")
     for values in ({}, SMALLEST, FULLEST, IN_BUCKET):
         helm(site, values, "lint", "--strict")
-        api.kubectl(*apply, "--filename=-", text=helm(site, values, "template", RELEASE))
-    api.kubectl(*apply, f"--filename={FILES}/kubernetes")
+        api.kubectl(*apply, "--filename=-", text=helm(site, values, "template", NAME))
+    api.kubectl(*apply, f"--filename={MANIFESTS}")
     for values, words in MISTAKES:
-        result = site.attempt(site.tools / "helm", "template", CHART, "--values=-", text=json.dumps(values))
-        require(result.returncode != 0 and words in result.stderr, f"{values} gave: {result.stderr}")
+        require_refusal(site, words, values, "template")
+
+    values = {"networkPolicy": {"enabled": True, "clientNamespaces": ["shop"]}}
+    policy = helm(site, values, "template", NAME, "--show-only=templates/networkpolicy.yaml")
+    stored: Object = json.loads(api.kubectl(*apply, "--output=json", "--filename=-", text=policy))
+    labelled = {"podSelector": {"matchLabels": {"gridcache-client": "true"}}}
+    in_shop = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "shop"}}}
+    clients = stored["spec"]["ingress"][1]["from"]
+    require(clients == [labelled, labelled | in_shop], f"the policy admits {clients}")
 
 
 def choice_of_reads(site: Site) -> None:
@@ -98,82 +114,40 @@ def choice_of_reads(site: Site) -> None:
         require(("read_from_primary: true" in settings) == expected, f"{values} gave: {settings}")
 
 
-def default_by_ipv4(site: Site) -> None:
-    """The rollout also takes the nodes from local reads to the default."""
-    install_and_roll(site, APIServer(site), {}, None, before={"reads": "local"})
-
-
-def fullest_by_ipv6(site: Site) -> None:
-    api = APIServer(site)
-    names = f"subjectAltName=DNS:*.{RELEASE}-members.default.svc"
-    request = ("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=cache", "-addext", names)
-    site.run(tool("openssl"), *request, "-keyout", "tls.key", "-out", "tls.crt")
-    api.kubectl(
-        "create",
-        "secret",
-        "generic",
-        "tls",
-        "--from-file=tls.crt",
-        "--from-file=tls.key",
-        "--from-file=ca.crt=tls.crt",
-    )
-    context = ssl.create_default_context(cafile=site.folder / "tls.crt")
-    context.load_cert_chain(site.folder / "tls.crt", site.folder / "tls.key")
-    nodes = install_and_roll(site, api, FULLEST, context, before=FULLEST)
-
-    pod = nodes.pods[0]
-    with closing(Client((pod.machine.ip, 26379), (context, f"{pod.name}.{nodes.domain}"))) as sentinel:
-        sentinel.expect("OK", "AUTH", secret_files(api, RELEASE)["password"])
-        master = sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop")
+def rendering(site: Site) -> None:
+    for values, flags, pattern, expected in RENDERINGS:
+        text = helm(site, values, "template", *flags)
+        require(bool(re.search(pattern, text)) == expected, f"{values} and {flags} are wrong about {pattern}")
     require(
-        master in [[f"{pod.name}.{nodes.domain}".encode(), b"6380"] for pod in nodes.pods],
-        f"the master is {master!r}",
-    )
-    scraping = api.get("servicemonitor", RELEASE)["spec"]["endpoints"][0]["authorization"]["credentials"]
-    token = secret_files(api, scraping["name"])[scraping["key"]]
-    require(
-        http_status((pod.machine.ip, 7980), "/metrics", token) == HTTPStatus.OK, "Prometheus would be refused"
-    )
-    require(api.get("prometheusrule", RELEASE)["spec"]["groups"][0]["rules"], "there are no alerts")
-    site.run(
-        site.binaries / "gridctl",
-        "snapshot",
-        "save",
-        "--address",
-        f"[{pod.machine.ip}]:7980",
-        "--token-file=token",
+        not re.search(FIXED_USER, (MANIFESTS / "sidecar.yaml").read_text()), "the sidecar has a fixed user"
     )
 
 
-def install_and_roll(
-    site: Site, api: APIServer, values: Values, context: ssl.SSLContext | None, before: Values
-) -> StatefulSet:
-    helm(site, before, "install", RELEASE)
-    secret = secret_files(api, RELEASE)
-    (site.folder / "token").write_text(secret["token"])
-    nodes = StatefulSet(site, api, RELEASE, is_ipv6="ipv6" in values)
-
-    def connect(ordinal: int) -> closing[Client]:
-        pod = nodes.pods[ordinal]
-        client = Client((pod.machine.ip, 6379), (context, f"{pod.name}.{nodes.domain}") if context else None)
-        client.log_in(secret["password"])
-        return closing(client)
-
-    with connect(0) as client:
-        client.write_keys()
-    helm(site, {**values, "settings": {"read_timeout": "600ms"}}, "upgrade", RELEASE)
-    require(secret_files(api, RELEASE) == secret, "the upgrade has changed the secrets")
-    nodes.adopt_template()
-    for ordinal in reversed(range(len(nodes.pods))):
-        nodes.replace(ordinal)
-        with connect(ordinal) as client:
-            client.require_keys()
-            info = client.call("INFO", "server")
-        require(
-            isinstance(info, bytes) and f"availability_zone:{ZONES[ordinal]}".encode() in info,
-            "the zone is not the pod's",
-        )
-    await_health(site, nodes.pods[0].machine.ip, site.folder / "token", len(nodes.pods))
-    with ExitStack() as stack:
-        require_fresh_reads([stack.enter_context(connect(ordinal)) for ordinal in range(len(nodes.pods))])
-    return nodes
+def alerts_of_two_releases(site: Site) -> None:
+    """Both have the same name. One is partitioned, and the other has never reported."""
+    for namespace in ("shop", "test"):
+        flags = (f"--namespace={namespace}", "--show-only=templates/monitoring.yaml")
+        text = helm(site, {"monitoring": {"enabled": True}}, "template", NAME, *flags)
+        rules = next(part for part in text.split("---\n") if "kind: PrometheusRule" in part)
+        (site.folder / f"{namespace}.yml").write_text(rules.partition("\nspec:\n")[2])
+    series = [
+        {
+            "series": f'{name}{{namespace="shop", job="cache", instance="{count}", state="alive"}}',
+            "values": f"{count}x20",
+        }
+        for name in ("gridcache_ready", "gridcache_members")
+        for count in (1, 2)
+    ]
+    firing = [("GridCacheMembersDisagree", "shop"), ("GridCacheClusterDown", "test")]
+    alerts = {
+        "expr": 'count by (alertname, namespace) (ALERTS{alertstate="firing"})',
+        "eval_time": "15m",
+        "exp_samples": [
+            {"labels": f'{{alertname="{name}", namespace="{at}"}}', "value": 1} for name, at in firing
+        ],
+    }
+    case = {"interval": "1m", "input_series": series, "promql_expr_test": [alerts]}
+    (site.folder / "alerts.yml").write_text(
+        json.dumps({"rule_files": ["shop.yml", "test.yml"], "tests": [case]})
+    )
+    site.run(tool("promtool"), "test", "rules", "alerts.yml")

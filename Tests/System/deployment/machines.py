@@ -15,6 +15,7 @@ from Tests.System.rig.resp import CheckError
 # Reserved for documentation by RFC 3849.
 IPV6_NETWORK = "2001:db8:"
 COMMAND_TIMEOUT_SECONDS = 180
+HOSTS_FILE_SIZE = 4096
 NUMBERS = count(1)
 
 
@@ -72,30 +73,36 @@ class Site:
 
     def publish(self, names: Sequence[tuple[str, str]]) -> None:
         """Has all machines resolve these names to these addresses, and no others."""
-        self._hosts.write_text("".join(f"{ip} {name}\n" for name, ip in names))
+        # Overwritten in place and padded, so that a reader never finds the file empty.
+        with self._hosts.open("r+") as hosts:
+            hosts.write("".join(f"{ip} {name}\n" for name, ip in names).ljust(HOSTS_FILE_SIZE))
 
     def start_node(
         self, machine: Machine, arguments: Sequence[str], environment: Mapping[str, str]
     ) -> subprocess.Popen[bytes]:
+        return self.start(
+            machine.name, [*self._entrance(machine), self.binaries / "gridcached", *arguments], environment
+        )
+
+    def execute(self, machine: Machine, command: Sequence[str], environment: Mapping[str, str]) -> bool:
+        """Whether the command succeeds on that machine. Its output goes to a log."""
+        with (self.folder / f"{machine.name}-commands.log").open("ab") as log:
+            result = subprocess.run(
+                [*self._entrance(machine), *command],
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                env=environment,
+                timeout=COMMAND_TIMEOUT_SECONDS,
+                check=False,
+            )
+        return result.returncode == 0
+
+    def _entrance(self, machine: Machine) -> list[str | Path]:
         """All machines share /var/lib, as pods share a volume."""
         mounts = f'{tool("mount")} --bind "$0" /var/lib; {tool("mount")} --bind "$1" /etc; shift; exec "$@"'
-        entrance = [
-            tool("nsenter"),
-            f"--net=/run/netns/{machine.name}",
-            tool("unshare"),
-            "--mount",
-            "/bin/sh",
-            "-ec",
-            mounts,
-        ]
-        command: list[str | Path] = [
-            *entrance,
-            self.folder / "lib",
-            machine.etc,
-            self.binaries / "gridcached",
-            *arguments,
-        ]
-        return self.start(machine.name, command, environment)
+        namespaces = [tool("nsenter"), f"--net=/run/netns/{machine.name}", tool("unshare"), "--mount"]
+        return [*namespaces, "/bin/sh", "-ec", mounts, self.folder / "lib", machine.etc]
 
     def start(
         self, name: str, command: Sequence[str | Path], environment: Mapping[str, str]

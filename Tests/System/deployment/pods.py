@@ -1,110 +1,106 @@
-"""Stands in for the kubelet and the controller of a StatefulSet, by the objects in the API server."""
+"""Runs the container of a pod as a kubelet would: with its variables, volumes, hooks and probes."""
 
-import base64
 import re
-import subprocess
-from dataclasses import dataclass
+import time
+from collections.abc import Mapping
+from datetime import UTC, datetime
 from http import HTTPStatus
 
-from Tests.System.deployment.api_server import APIServer
+from Tests.System.deployment.api_server import PORT, APIServer, Object
 from Tests.System.deployment.clients import http_status
 from Tests.System.deployment.machines import Machine, Site, require
-from Tests.System.rig.node import wait_for
 
 ZONES = ("east", "north", "west")
 
 
-@dataclass(frozen=True)
 class Pod:
-    name: str
-    machine: Machine
-    process: subprocess.Popen[bytes]
+    def __init__(self, site: Site, api: APIServer, pod: Object, machine: Machine) -> None:
+        self._site, self._api, self._spec = site, api, pod["spec"]
+        self.name: str = pod["metadata"]["name"]
+        self.machine = machine
+        self.zone = ZONES[int(self.name.rpartition("-")[2]) % len(ZONES)]
+        self.is_ready = self.is_stopping = False
+        # When `is_ready` last changed, in whole seconds as the API server keeps it.
+        self.changed_at = datetime.now(UTC).replace(microsecond=0)
+        self._container = self._spec["containers"][0]
+        self._environment = self._variables(pod["metadata"])
+        for mount in self._container["volumeMounts"]:
+            self._mount(mount["name"], mount["mountPath"])
+        self._process = site.start_node(machine, self._container["args"], self._environment)
+        self._started_at = time.monotonic()
+        self._startup_probe = self._container.get("startupProbe")
+        require(self._run_hook("postStart"), f"the postStart hook of {self.name} has failed")
 
+    @property
+    def log(self) -> str:
+        return self._site.log(self.machine.name)
 
-def secret_files(api: APIServer, name: str) -> dict[str, str]:
-    return {key: base64.b64decode(value).decode() for key, value in api.get("secret", name)["data"].items()}
+    def probe(self) -> None:
+        require(self._process.poll() is None, f"{self.name} ended with status {self._process.returncode}")
+        if startup := self._startup_probe:
+            if time.monotonic() < self._started_at + startup["initialDelaySeconds"] or not self._succeeds(
+                startup
+            ):
+                return
+            self._startup_probe = None
+        if self._succeeds(self._container["readinessProbe"]) != self.is_ready:
+            self.is_ready, self.changed_at = not self.is_ready, datetime.now(UTC).replace(microsecond=0)
 
+    def stop(self) -> None:
+        """As in Kubernetes, the signal follows even if the hook fails."""
+        self.is_stopping, self.is_ready = True, False
+        self._run_hook("preStop")
+        self._process.terminate()
+        require(self._succeeds(self._container["livenessProbe"]) or self.has_ended(), f"{self.name} hangs")
 
-class StatefulSet:
-    def __init__(self, site: Site, api: APIServer, name: str, is_ipv6: bool) -> None:
-        self._site, self._api, self._name, self._is_ipv6 = site, api, name, is_ipv6
-        self._spec = api.get("statefulset", name)["spec"]
-        self.domain = f"{self._spec['serviceName']}.default.svc"
-        self.pods: list[Pod] = []
-        for ordinal in range(self._spec["replicas"]):
-            self.pods.append(self._start(ordinal))
-            if ordinal == 0:
-                wait_for("the first pod to be alive", lambda: self._passes("livenessProbe", self.pods[0]))
-                require(not self._passes("readinessProbe", self.pods[0]), "a pod is ready without any other")
-        for pod in self.pods:
-            self._await_readiness(pod)
+    def has_ended(self) -> bool:
+        status = self._process.poll()
+        require(not status, f"{self.name} ended with status {status}")
+        return status is not None
 
-    def adopt_template(self) -> None:
-        spec = self._api.get("statefulset", self._name)["spec"]
-        require(spec["template"] != self._spec["template"], "the upgrade would restart no pod")
-        self._spec = spec
+    def _run_hook(self, name: str) -> bool:
+        hook = self._container.get("lifecycle", {}).get(name)
+        return hook is None or self._succeeds(hook)
 
-    def replace(self, ordinal: int) -> None:
-        """The new pod has another address. The next one follows without `minReadySeconds`."""
-        old = self.pods[ordinal]
-        old.process.terminate()
-        wait_for(f"{old.name} to be unready", lambda: not self._passes("readinessProbe", old))
-        require(self._passes("livenessProbe", old), f"{old.name} is not alive while it drains")
-        grace = self._spec["template"]["spec"]["terminationGracePeriodSeconds"]
-        wait_for(f"the end of {old.name}", lambda: old.process.poll() is not None, grace)
-        require(old.process.returncode == 0, f"{old.name} ended with status {old.process.returncode}")
-        self.pods[ordinal] = self._start(ordinal)
-        self._await_readiness(self.pods[ordinal])
+    def _succeeds(self, action: Object) -> bool:
+        if request := action.get("httpGet"):
+            ports = {port["name"]: port["containerPort"] for port in self._container["ports"]}
+            return http_status((self.machine.ip, ports[request["port"]]), request["path"]) == HTTPStatus.OK
+        return self._site.execute(self.machine, action["exec"]["command"], self._environment)
 
-    def _await_readiness(self, pod: Pod) -> None:
-        wait_for(f"{pod.name} to be ready", lambda: self._passes("readinessProbe", pod))
-        require(
-            "configuration.doubtful" not in self._site.log(pod.machine.name),
-            f"the settings of {pod.name} have a warning",
-        )
-
-    def _passes(self, probe: str, pod: Pod) -> bool:
-        container = self._spec["template"]["spec"]["containers"][0]
-        request = container[probe]["httpGet"]
-        port = next(port["containerPort"] for port in container["ports"] if port["name"] == request["port"])
-        return http_status((pod.machine.ip, port), request["path"]) == HTTPStatus.OK
-
-    def _start(self, ordinal: int) -> Pod:
-        name, machine = f"{self._name}-{ordinal}", self._site.machine(self._is_ipv6)
-        container = self._spec["template"]["spec"]["containers"][0]
+    def _variables(self, metadata: Object) -> Mapping[str, str]:
+        labels = {**metadata["labels"], "topology.kubernetes.io/zone": self.zone}
         fields = {
-            "metadata.name": name,
-            "metadata.namespace": "default",
-            "status.podIP": machine.ip,
-            "metadata.labels['topology.kubernetes.io/zone']": ZONES[ordinal % len(ZONES)],
+            "metadata.name": self.name,
+            "metadata.namespace": metadata["namespace"],
+            "status.podIP": self.machine.ip,
+            **{f"metadata.labels['{label}']": value for label, value in labels.items()},
         }
-        environment: dict[str, str] = {}
-        for variable in container["env"]:
+        environment = {"PATH": f"{self._site.binaries}:/usr/bin:/bin", "KUBERNETES_SERVICE_PORT": str(PORT)}
+        for variable in self._container["env"]:
             environment[variable["name"]] = (
                 re.sub(r"\$\((\w+)\)", lambda match: environment[match[1]], variable["value"])
                 if "value" in variable
                 else fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
             )
-        for mount in container["volumeMounts"]:
-            self._mount(mount["name"], mount["mountPath"], machine)
-        addresses = [machine.ip, *(pod.machine.ip for pod in self.pods if pod.name != name)]
-        self._site.publish([(self.domain, ip) for ip in addresses])
-        return Pod(name, machine, self._site.start_node(machine, container["args"], environment))
+        return environment
 
-    def _mount(self, name: str, path: str, machine: Machine) -> None:
-        volume = next(
-            volume for volume in self._spec["template"]["spec"]["volumes"] if volume["name"] == name
-        )
+    def _mount(self, name: str, path: str) -> None:
+        volume = next(volume for volume in self._spec["volumes"] if volume["name"] == name)
         if "persistentVolumeClaim" in volume:
             require(path == "/var/lib/gridcached", f"the machines share no folder {path}")
             return
-        if source := volume.get("secret"):
-            files = secret_files(self._api, source["secretName"])
-        else:
-            source = volume["configMap"]
-            files = self._api.get("configmap", source["name"])["data"]
-        folder = machine.etc / path.removeprefix("/etc/")
+        kind = next(kind for kind in ("secret", "configMap", "projected") if kind in volume)
+        folder = self.machine.etc / path.removeprefix("/etc/")
         folder.mkdir()
-        for key, text in files.items():
-            (folder / key).write_text(text)
-            (folder / key).chmod(source["defaultMode"])
+        for source in volume[kind].get("sources", [volume]):
+            for key, text in self._files(source).items():
+                (folder / key).write_text(text)
+                (folder / key).chmod(volume[kind]["defaultMode"])
+
+    def _files(self, source: Object) -> Mapping[str, str]:
+        if secret := source.get("secret"):
+            return self._api.secret_files(secret["secretName"])
+        if token := source.get("serviceAccountToken"):
+            return {token["path"]: self._api.kubectl("create", "token", self._spec["serviceAccountName"])}
+        return dict(self._api.get("configmap", source["configMap"]["name"])["data"])
