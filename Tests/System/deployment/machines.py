@@ -42,6 +42,8 @@ class Site:
     def __enter__(self) -> Self:
         self._hosts.touch()
         (self.folder / "lib/gridcached").mkdir(parents=True)
+        # A bridge otherwise takes the lowest address of its ports, so a new machine could cut off older ones.
+        run_tool("ip", "link", "set", "dev", "clients", "address", "02:00:00:00:00:01")
         run_tool("ip", "address", "replace", f"{IPV6_NETWORK}:fffe/64", "dev", "clients", "nodad")
         return self
 
