@@ -51,11 +51,11 @@ struct DeploymentFileTests {
                     " --config", with: " check --config"))
     }
 
-    @Test("Pods that wait for each other start together, and advertise their IP addresses")
+    @Test("Pods are replaced one at a time, find each other while unready, and advertise their IP addresses")
     func statefulSet() throws {
         let manifest = try Self.lines(of: "configs/deploy/kubernetes/gridcached.yaml")
 
-        #expect(manifest.contains("  podManagementPolicy: Parallel"))
+        #expect(manifest.contains("  podManagementPolicy: OrderedReady"))
         #expect(manifest.contains("  publishNotReadyAddresses: true"))
         #expect(manifest.contains { $0.hasSuffix("value: $(POD_IP):7946") })
     }
