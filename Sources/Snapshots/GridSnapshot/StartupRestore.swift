@@ -78,6 +78,8 @@ struct StartupRestore {
             }
             return join(round)
         }
+        // A wait for further members is no disagreement, however long it takes.
+        progressedAt = now
         guard await isAgreed(in: reports) else { return false }
         let missing = round.syncStatus.ownedSlots.subtracting(restored)
         guard let restore, !missing.isEmpty else {
