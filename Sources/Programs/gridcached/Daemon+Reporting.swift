@@ -1,7 +1,7 @@
+import GridAdmin
+import GridCache
 import GridDriver
-import GridNode
 import GridRuntime
-import GridSnapshot
 
 extension Daemon {
     /// How often a starting node checks whether it is ready.
@@ -19,25 +19,10 @@ extension Daemon {
         repeat {
             guard await node.isAlive(within: pause) else { continue }
             if supervisor.watchdogTimeout != nil, !supervisor.isStarting { supervisor.tell(.alive) }
-            let (obstacle, count) = (readinessObstacle, node.overview.liveMemberCount)
+            let (obstacle, count) = (await cache.obstacleToReadiness, node.overview.liveMemberCount)
             supervisor.tell {
                 $0.observe(obstacle: obstacle, memberCount: count, at: SystemClock().monotonic)
             }
         } while await node.loops[0].sleep(for: supervisor.isStarting ? Self.startInterval : pause)
-    }
-
-    /// Why the node is not ready; `nil` if it is.
-    private var readinessObstacle: String? {
-        let overview = node.overview
-        if let refusal = overview.refusal {
-            return "the seed \(refusal.seed) refuses this node: \(refusal.reason.explanation)"
-        }
-        if let snapshots = node.snapshots?.statistics, snapshots.isRestoring, let id = snapshots.restoredID {
-            return "the node is restoring snapshot \(id): \(snapshots.restorePercentage) %"
-        }
-        guard overview.isReady else { return "the node has not joined its cluster yet" }
-        guard overview.awaitedMemberCount > 0 else { return nil }
-        let (seen, awaited) = (overview.liveMemberCount, overview.awaitedMemberCount)
-        return "the node sees \(seen) of the \(seen + awaited) members that min_initial_members requires"
     }
 }

@@ -50,7 +50,7 @@ final class ControlDriver: @unchecked Sendable {
     private var pulseTimer: LoopTimer?
     private var reviewCount = 0
     private var nextPlane = 0
-    private var initialMembers: InitialMembers
+    private var initialMembers: (seen: InitialMembers, placed: InitialMembers)
     private var onLeft: (() -> Void)?
     /// The revision of the view that was published last.
     private var publishedRevision: UInt64 = 0
@@ -66,7 +66,8 @@ final class ControlDriver: @unchecked Sendable {
         self.planes = planes
         self.upkeep = upkeep
         self.observer = observer
-        initialMembers = InitialMembers(minimumCount: runtime.minimumInitialMemberCount)
+        let members = InitialMembers(minimumCount: runtime.minimumInitialMemberCount)
+        initialMembers = (members, members)
     }
 
     /// This node's latest published view of the cluster; from any thread.
@@ -325,8 +326,7 @@ final class ControlDriver: @unchecked Sendable {
             overview.condition = node.membershipCondition
             overview.unansweredSeeds = node.unansweredSeeds
         }
-        countInitialMembers(of: driver.inspect { $0.replica })
-        overview.awaitedMemberCount = initialMembers.awaitedCount
+        countInitialMembers(in: &overview, of: driver.inspect { $0.replica })
         overview.isFindingMembers = driver.inspect { $0.isFindingMembers(at: loop.now) }
         let hasLeft = driver.inspect { $0.hasLeft }
         let wasReady = published.withLock { published in
@@ -336,15 +336,18 @@ final class ControlDriver: @unchecked Sendable {
         if overview.isReady, !wasReady {
             observer(.ready(memberCount: overview.liveMemberCount))
         }
-        if overview.isReady, overview.awaitedMemberCount == 0 { readiness.open() }
+        if overview.hasJoined { readiness.open() }
         for observer in overviewObservers.withLock({ $0 }) { observer() }
         if hasLeft { reportLeft() }
     }
 
-    /// A member counts only once it is in the placement, and what the node had synced without it does not.
-    private func countInitialMembers(of replica: Replica) {
-        guard initialMembers.awaitedCount > 0 else { return }
-        initialMembers.note(liveCount: max(1, replica.ownership.table.members.count))
+    private func countInitialMembers(in overview: inout NodeOverview, of replica: Replica) {
+        initialMembers.seen.note(liveCount: overview.liveMemberCount)
+        overview.awaitedMemberCount = initialMembers.seen.awaitedCount
+        guard initialMembers.placed.awaitedCount > 0 else { return }
+        initialMembers.placed.note(liveCount: replica.ownership.table.members.count)
+        overview.awaitsPlacement = initialMembers.placed.awaitedCount > 0
+        // What the node has synced without those members does not count.
         replica.slots.restartCatchUp()
     }
 

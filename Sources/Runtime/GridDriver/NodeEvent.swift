@@ -77,6 +77,8 @@ package struct NodeOverview: Hashable, Sendable {
     package var unansweredSeeds: [NodeAddress] = []
     /// How many more members the node has to see before it first reports readiness; it serves meanwhile.
     package var awaitedMemberCount = 0
+    /// Whether the node has yet to place the slots on the members that it awaits.
+    package var awaitsPlacement = false
     /// Whether the node has just started, and seeds or members that it has not reached may yet answer.
     package var isFindingMembers = false
     /// A fingerprint of the live members: equal at nodes that agree.
@@ -85,6 +87,9 @@ package struct NodeOverview: Hashable, Sendable {
     package var condition = MembershipCondition()
 
     package init() {}
+
+    /// Whether the node serves, together with as many members as it has to see first.
+    package var hasJoined: Bool { isReady && awaitedMemberCount == 0 && !awaitsPlacement }
 
     /// How many members are alive or suspected.
     package var liveMemberCount: Int { members.count { $0.state.isLive } }

@@ -19,8 +19,10 @@ enum Readiness {
         if let refusal = overview.refusal {
             return "the seed \(refusal.seed) refuses this node: \(refusal.reason.explanation)"
         }
-        guard overview.isReady else { return "the node has not joined its cluster yet" }
-        guard overview.awaitedMemberCount > 0 else { return nil }
+        guard !overview.hasJoined else { return nil }
+        guard overview.isReady, overview.awaitedMemberCount > 0 else {
+            return "the node has not joined its cluster yet"
+        }
         let (seen, awaited) = (overview.liveMemberCount, overview.awaitedMemberCount)
         return "the node sees \(seen) of the \(seen + awaited) members that min_initial_members requires"
     }

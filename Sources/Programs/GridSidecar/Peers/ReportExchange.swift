@@ -134,7 +134,7 @@ final class ReportExchange: @unchecked Sendable {
             let peers = live.intersection(node.replica.ownership.peers)
             queue.setPeers(peers)
             reports.keep(peers)
-            let isReady = overview.isReady && overview.awaitedMemberCount == 0
+            let isReady = overview.hasJoined
             if local.withLock({ exchange(&$0.isReady, with: isReady) }) != isReady { queue.noteChange() }
             sendSoon()
             onChange()
