@@ -339,7 +339,12 @@ struct Daemon {
             let isRestart = ending.isRestart ? await maySkipHandoff() : false
             server?.stopAccepting(on: node)
             await node.leave(timeout: leaveTimeout, limit: leaveLimit, isRestart: isRestart)
-            status = ending.isRestart && supervisor.isThere ? .restart : .success
+            // A signal comes from whoever supervises the process, and starts it again if that is wanted.
+            if case .operator(isRestart: true) = ending, supervisor.isThere {
+                status = .restart
+            } else {
+                status = .success
+            }
         case .replaced(let winner):
             log.write(
                 LogEvent(.error, "node.replaced").with("node", winner.id.name)

@@ -75,6 +75,6 @@ enum ExitStatus: Int32 {
     case wrongConfiguration = 2
     /// Another process runs under this node's name; restarting this one would only displace that process.
     case replaced = 3
-    /// The node shut down gracefully for a restart, which systemd is to carry out; without systemd the status is 0.
+    /// The node shut down for `gridctl leave --restart`, and systemd is to start it again; without systemd the status is 0.
     case restart = 4
 }
