@@ -26,7 +26,7 @@ def _launch(stage: Stage, network: Network, cluster: Cluster, host: str, flags: 
 
 
 def late_network(stage: Stage) -> None:
-    """A node finds its cluster only after it has founded its own: no miss, and unready until it has synced."""
+    """A node finds its cluster after founding its own: no miss, and unready until it has synced."""
     network, cluster = _hosts(stage, 2, "tcp")
     for name in NAMES[:2]:
         cluster.join(name, stage.binaries, network.address(name), network.host(name))
@@ -94,6 +94,7 @@ def missing_replicas(stage: Stage) -> None:
     for node in (first, later):
         sync = json.loads(node.get("/v1/load")[1])["sync"]
         holds = not sync["is_complete"] and sync["replicas"] == len(cluster.nodes)
-        stage.report(f"{node.name}: {sync['obstacles']}", holds=holds and node.metrics()["missing_replicas"] == 1)
+        is_counted = node.metrics()["missing_replicas"] == 1
+        stage.report(f"{node.name}: {sync['obstacles']}", holds=holds and is_counted)
     first.delete(f"/v1/members/{crashed.name}")
     wait_for("the end of the wait", lambda: cluster.total("missing_replicas") == 0)

@@ -27,6 +27,8 @@ struct SlotMoves {
     /// The memory for the next placement.
     let memory: Memory
 
+    /// Derives the sets before `new` is published.
+    ///
     /// `draining`: the slots of others of which this node holds entries. `filledEarly`: those that it has entries of before its
     /// first placement; `nil` for a later placement.
     init(
