@@ -57,6 +57,40 @@ struct CancellationTests {
         }
     }
 
+    @Test("A write of many keys that is cancelled between two of them does not say that nothing has changed")
+    func cancelledBetweenKeys() async throws {
+        struct Key: CacheBytes {
+            let name: String
+
+            func withCacheBytes<Result, Failure: Error>(_ body: (Span<UInt8>) throws(Failure) -> Result)
+                throws(Failure) -> Result
+            {
+                if name == "second" { withUnsafeCurrentTask { $0?.cancel() } }
+                return try name.withCacheBytes(body)
+            }
+        }
+        let rig = try ServiceRig()
+        try await rig.app.set(["first": "1", "second": "2"], concern: .all)
+
+        await #expect(throws: GridCacheError.cancelled(mayBeApplied: true)) {
+            try await rig.app.delete([Key(name: "first"), Key(name: "second")], concern: .all)
+        }
+
+        #expect(try await rig.app.get(["first", "second"]) == [nil, Array("2".utf8)])
+    }
+
+    @Test("A call with many keys gives the same run for the same seed")
+    func manyKeysAreReproducible() async throws {
+        var accounts: [String] = []
+        for _ in 0..<2 {
+            let rig = try ServiceRig()
+            try await rig.app.delete((0..<200).map { "k\($0)" })
+            accounts.append("\(rig.cluster.elapsed) \(rig.cluster.account)")
+        }
+
+        #expect(accounts[0] == accounts[1])
+    }
+
     @Test("The timeout of a namespace ends each of its calls")
     func namespaceTimeout() async throws {
         let rig = try ServiceRig()

@@ -67,7 +67,7 @@ final class Leftovers: Sendable {
 
     /// Makes a last attempt at each, before the member leaves.
     func settle(at cache: GridCache, within limit: CallLimit) async {
-        _ = await state.withLock { Array($0.byKey.values.joined()) }.concurrentMap { leftover in
+        _ = await state.withLock { Array($0.byKey.values.joined()) }.concurrentMap(at: cache) { leftover in
             // After a failure the entry ends with its lease.
             guard
                 let entry = try? await cache.decide(LeaseClaim.look(at: leftover.key), .one, within: limit)

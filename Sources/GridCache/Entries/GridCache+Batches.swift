@@ -17,7 +17,7 @@ extension GridCache {
         var values = [[UInt8]?](repeating: nil, count: keys.count)
         let rest = level == .one ? readLocally(keys, into: &values) : Array(keys.indices)
         guard !rest.isEmpty else { return values }
-        let fetched = try await rest.concurrentMap { (index) throws(GridCacheError) in
+        let fetched = try await rest.concurrentMap(at: self) { (index) throws(GridCacheError) in
             try await self.fetchValue(of: keys[index], level)
         }
         for (index, value) in zip(rest, fetched) { values[index] = value }
@@ -31,7 +31,7 @@ extension GridCache {
         _ entries: [some CacheBytes & Hashable: some CacheBytes], expiring expiry: Expiry = .standard,
         concern: WriteConcern? = nil
     ) async throws(GridCacheError) {
-        _ = try await Array(entries).concurrentMap { (entry) throws(GridCacheError) in
+        try await Array(entries).concurrentWrite(at: self) { (entry) throws(GridCacheError) in
             try await self.set(entry.key, to: entry.value, expiring: expiry, concern: concern)
         }
     }
@@ -40,7 +40,7 @@ extension GridCache {
     ///
     /// - Throws: the first ``GridCacheError``; any of the keys may have been deleted then.
     public func delete(_ keys: [some CacheBytes], concern: WriteConcern? = nil) async throws(GridCacheError) {
-        _ = try await keys.concurrentMap { (key) throws(GridCacheError) in
+        try await keys.concurrentWrite(at: self) { (key) throws(GridCacheError) in
             try await self.delete(key, concern: concern)
         }
     }

@@ -107,7 +107,7 @@ struct LoadRun: Sendable {
             await wait.alarm.wait()
             cancel()
             guard wait.interruption == nil, returned.withLock({ $0 == nil }) else { continue }
-            turns = await turns.concurrentMap { turn in
+            turns = await turns.concurrentMap(at: cache) { turn in
                 guard case .leased(let held) = turn else { return turn }
                 return .leased(await held.renewed())
             }
@@ -138,7 +138,7 @@ struct LoadRun: Sendable {
     private func finish(with outcome: Outcome, begunAt began: UInt64, attempts: [ChangeAttempts.Watch]? = nil)
         async
     {
-        _ = await Array(turns.indices).concurrentMap { position in
+        _ = await Array(turns.indices).concurrentMap(at: cache) { position in
             await finish(
                 at: position, with: outcome.map { $0[position] }, begunAt: began, attempts?[position])
         }

@@ -111,7 +111,9 @@ struct LoadSearch {
     }
 
     private mutating func takeStaleValues(of wanted: [Int]) async {
-        let found = await wanted.concurrentMap { [loader] in await loader.staleFinding(at: $0) }
+        let found = await wanted.concurrentMap(at: entries.cache) { [loader] in
+            await loader.staleFinding(at: $0)
+        }
         for (index, finding) in zip(wanted, found) { findings[index] = finding }
     }
 
@@ -141,7 +143,7 @@ struct LoadSearch {
     /// Asks the primaries about all open keys; a caller that `claims` them holds a permit, which its load takes or it returns.
     private mutating func ask(claims: Bool) async throws -> Pause {
         let (asked, number) = (open, flights.nextNumber())
-        let replies = await asked.concurrentMap { [loader, awaited] in
+        let replies = await asked.concurrentMap(at: entries.cache) { [loader, awaited] in
             await loader.ask(about: $0, claims: claims, hasWaited: awaited.contains($0))
         }
         var (run, due) = (LoadRun(of: loader), [Int]())

@@ -119,7 +119,7 @@ final class Loader: Sendable {
             return flights.endRefresh(of: due.map { keys[$0] })
         }
         flights.run { [self] in
-            let replies = await due.concurrentMap { [self] index in
+            let replies = await due.concurrentMap(at: cache) { [self] index in
                 await requests.claim(keys[index], within: CallLimit()) { entry, wall in
                     backoff(in: entry, of: index, at: wall, hasWaited: false).map { .failure($0) }
                         ?? (entries.isDueForRefresh(entry, at: wall)

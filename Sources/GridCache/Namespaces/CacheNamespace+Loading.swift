@@ -188,7 +188,9 @@ extension CacheNamespace {
             let found = try await load(indices.map { rest[$0] })
             return indices.map { found[rest[$0]] }
         }
-        let hits = try await names.concurrentMap { try await hit(named: $0, by: read, allowsAbsence: true) }
+        let hits = try await names.concurrentMap(at: entries.cache) {
+            try await hit(named: $0, by: read, allowsAbsence: true)
+        }
         for (key, hit) in zip(rest, hits) { values[key] = hit?.value }
         loader.refresh(hits.indices.filter { hits[$0]?.isDue == true })
         let missing = hits.indices.filter { hits[$0] == nil }

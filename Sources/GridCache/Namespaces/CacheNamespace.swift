@@ -47,7 +47,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     public func get<Key: CacheKey>(keys: [Key]) async throws(GridCacheError) -> [Key: Value] {
         var values: [Key: Value] = [:]
         let rest = readLocally(keys, into: &values)
-        let fetched = try await rest.concurrentMap { (key) throws(GridCacheError) in
+        let fetched = try await rest.concurrentMap(at: entries.cache) { (key) throws(GridCacheError) in
             try await value(named: name(of: key))
         }
         for (key, value) in zip(rest, fetched) { values[key] = value }
@@ -73,7 +73,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     public func set(_ values: [some CacheKey: Value], tags: [String] = [], expiring expiry: Expiry? = nil)
         async throws
     {
-        _ = try await Array(values).concurrentMap {
+        try await Array(values).concurrentWrite(at: entries.cache) {
             try await set($0.key, to: $0.value, tags: tags, expiring: expiry)
         }
     }
@@ -110,7 +110,9 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     ///
     /// - Throws: the first ``GridCacheError``; any of the keys may have been deleted then.
     public func delete(keys: [some CacheKey]) async throws(GridCacheError) {
-        _ = try await keys.concurrentMap { (key) throws(GridCacheError) in try await delete(key) }
+        try await keys.concurrentWrite(at: entries.cache) { (key) throws(GridCacheError) in
+            try await delete(key)
+        }
     }
 
     /// Invalidates every value that was stored through the namespace, in about one round trip however many there are.
