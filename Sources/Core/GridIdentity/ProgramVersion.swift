@@ -1,2 +1,2 @@
 /// The version of the software, as `--version`, `INFO` and the other listings report it.
-package let programVersion = "0.4.0"
+package let programVersion = "0.5.0"

@@ -88,7 +88,7 @@ struct CommandLineTests {
 
     @Test("The version is printed before anything is checked")
     func version() throws {
-        #expect(try ConfigurationSources("--weight", "x", "--version").load() == .print("gridcached 0.4.0\n"))
+        #expect(try ConfigurationSources("--weight", "x", "--version").load() == .print("gridcached 0.5.0\n"))
     }
 
     @Test("The short help fits two screens, and names 15 settings that exist")

@@ -14,7 +14,7 @@ from Tests.System.manual.terminal import Terminal
 
 PLACEHOLDER = "file:///path/to/gridcache"
 REQUIREMENT = 'branch: "main"'
-RELEASE = 'from: "0.4.0"'
+RELEASE = 'from: "0.5.0"'
 WITHOUT_QUIC = ", traits: []"
 TIMEOUT_IN_SECONDS = 550
 
