@@ -4,6 +4,7 @@ package import GridStore
 /// A request for one key, without the bytes of its key and operand: those stay where they were received, and are lent beside it.
 ///
 /// It holds no reference, so it can be queued and passed on without an allocation.
+@usableFromInline
 package struct KeyRequest: Sendable {
     package enum Action: Sendable {
         case read(ReadSource, ValuePart)
@@ -16,6 +17,7 @@ package struct KeyRequest: Sendable {
     ///
     /// A chain begins with an update, and is offered without any other request in between. Any of its followers may be answered with
     /// ``CacheAnswer/deferred``, and then so are all behind it.
+    @usableFromInline
     package enum ChainPlace: Hashable, Sendable {
         case none
         /// At most `followerCount` requests follow.
@@ -29,7 +31,7 @@ package struct KeyRequest: Sendable {
     package var action: Action
     package let fingerprint: KeyFingerprint
     package var size = RequestSize.ignored
-    package var chainPlace = ChainPlace.none
+    @usableFromInline package var chainPlace = ChainPlace.none
 
     package init(_ action: Action, _ fingerprint: KeyFingerprint) {
         self.action = action
@@ -45,7 +47,7 @@ package struct KeyRequest: Sendable {
         }
     }
 
-    package var isFollower: Bool { if case .follower = chainPlace { true } else { false } }
+    @inlinable package var isFollower: Bool { if case .follower = chainPlace { true } else { false } }
 
     /// Whether it may change the entry; unlike ``isUpdate``, this is false for a read-only script.
     package var isWrite: Bool {
