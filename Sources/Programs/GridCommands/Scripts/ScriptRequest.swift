@@ -14,6 +14,7 @@ struct ScriptRequest: Sendable {
     /// See ``ScriptCall``.
     let call: [UInt8]
 
+    @inline(__always)
     init(_ request: borrowing RESPRequest, of client: borrowing ClientState) throws(CommandError) {
         let (name, library) = (request.span(at: 0), client.facilities.scripts)
         let isNamed = name.count > 4 && name[4] != UInt8(ascii: "_")
@@ -43,6 +44,7 @@ struct ScriptRequest: Sendable {
     }
 
     /// With which concern the primary of `keys` is to run the script; `nil` when it has to run at this node.
+    @inline(__always)
     func concern(on keys: [[UInt8]], for client: borrowing ClientState) -> WriteConcern? {
         // Monitors, keyspace notifications and tracking observe commands at the entry node, so they require running the script there.
         guard client.facilities.hostsScripts,

@@ -133,12 +133,14 @@ struct Pipeline: Sendable {
 
     mutating func noteOutputSent() { hasAnsweredBurst = false }
 
+    @inline(__always)
     func hasRoom(forStepCount count: Int) -> Bool {
         !isClosed && !isThrottled && stepCount + count <= stepLimit
             && heldByteCount < byteLimit
     }
 
     /// Whether a command for `keyCount` keys, of which this is the first, may be added as far as earlier scripts are concerned.
+    @inline(__always)
     func admits(_ key: KeyFingerprint, keyCount: Int = 1) -> Bool {
         soleHash.map { $0 == key.hash && keyCount == 1 } ?? true
     }

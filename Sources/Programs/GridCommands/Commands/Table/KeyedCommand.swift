@@ -94,6 +94,7 @@ struct KeyedCommand: Sendable {
     }
 
     /// What it asks of each key.
+    @inline(__always)
     func action(for client: borrowing ClientState) -> KeyRequest.Action {
         guard let rule else { return .read(.owners(client.configuration.readLevel), part) }
         return .update(rule, client.concern(isRead: rule.isRead))
