@@ -96,10 +96,14 @@ extension GridcachedTests {
             defer { withExtendedLifetime(rival) {} }
 
             let isReported = await eventually(within: .seconds(30)) {
-                Self.count(of: "member.contested", in: nodes[0]) > 0
+                Self.count(of: "node.wrong_address", in: rival) > 0
             }
-            #expect(isReported, "the log is:\n\(nodes[0].log)")
+            #expect(isReported && rival.log.contains("'gamma', answers at"), "the log is:\n\(rival.log)")
+            // A join would take a fraction of this.
+            try await Task.sleep(for: .seconds(2))
+            #expect(Self.count(of: "node.ready", in: rival) == 0, "\(rival.log)")
             for node in nodes {
+                #expect(Self.count(of: "member.replaced", in: node) == 0, "\(node.log)")
                 #expect(Self.count(of: "member.died", in: node) == 0, "\(node.log)")
                 #expect(Self.count(of: "member.left", in: node) == 0, "\(node.log)")
             }
