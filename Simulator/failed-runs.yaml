@@ -352,3 +352,6 @@ runs:
   - scenario: Simulator/regressions/random-810184.json
     seed: 810184
     cause: a primary regained an evicted entry after it had handed the slot off, and did not send it to the new owner
+  - scenario: Simulator/regressions/random-850346.json
+    seed: 850346
+    cause: with zones, a read waited for a write of its node that a flush had removed

@@ -32,6 +32,23 @@ struct OwnWriteTests {
         }
     }
 
+    @Test("and waits for none that has expired or was invalidated", arguments: [false, true])
+    func endedWrites(isInvalidated: Bool) async throws {
+        let cluster = try cluster(zones: ["north", "south", "west"])
+        let texts = cluster.members.map { $0.cache.namespace("texts", of: String.self) }
+        for key in 0..<28 {
+            try await texts[key % 7].set(
+                key, to: "value", expiring: isInvalidated ? nil : .after(.seconds(1)))
+        }
+        if isInvalidated { try await texts[0].clear() }
+        cluster.advance(by: .seconds(7))
+        let start = cluster.elapsed
+
+        for key in 0..<28 { #expect(try await texts[key % 7].get(key) == nil) }
+
+        #expect(cluster.elapsed - start < .milliseconds(100))
+    }
+
     @Test("through another member, if a namespace is given their versions")
     func namespaces() async throws {
         let cluster = try cluster(zones: [])

@@ -104,6 +104,24 @@ struct ZoneRoutingTests {
         #expect(cluster.leftovers == [0, 0, 0, 0, 0, 0])
     }
 
+    @Test(
+        "A write that was flushed is not waited for, wherever the flush has arrived",
+        arguments: [[5], [0, 3, 4]])
+    func flushedWrite(informed: [Int]) {
+        #expect(cluster.write("value", key, at: 5) == applied)
+        let stamp = cluster.replicas[0].clock.stamp(at: cluster.wire.moment(of: 0).wall)
+        for number in informed {
+            let wall = cluster.wire.moment(of: number).wall
+            #expect(cluster.replicas[number].raise(FlushFences(flushing: nil, upTo: stamp), at: wall))
+        }
+        let start = cluster.wire.moment(of: 5).instant
+
+        #expect(read(key) == "missing")
+
+        #expect(cluster.wire.moment(of: 5).instant < start + .milliseconds(50))
+        #expect(cluster.crossings(from: 5)?.readCount == 0)
+    }
+
     @Test("While the near owner lacks a node's write, the primary answers for that key alone")
     func laggingOwner() {
         let (written, other) = (key, bytes("{") + key + bytes("} in the same slot"))

@@ -63,12 +63,16 @@ final class RecentWrites: Sendable {
         guard _slowPath(isByKey) else { return .nothing }
         let version = max(
             keys.version(for: fingerprint.hash), leftover(ofKey: key, in: fingerprint.slot, at: replica))
-        return version > bound(at: wall) ? .atLeast(version) : .nothing
+        // No owner keeps a flushed write, and this node hides all that is older.
+        return version > bound(at: wall) && !replica.store.isFlushed(version, ofKey: key)
+            ? .atLeast(version) : .nothing
     }
 
-    /// The version of a recent write, if it was noted by key.
+    /// The version of a recent write, if it was noted by key and has not been flushed.
     func exactVersion(ofKey key: [UInt8], at replica: Replica, _ wall: WallTime) -> Version? {
-        keys.byteCount > 0 ? exactVersion(of: replica.fingerprint(of: key.span), at: wall) : nil
+        guard keys.byteCount > 0, let version = exactVersion(of: replica.fingerprint(of: key.span), at: wall)
+        else { return nil }
+        return replica.store.isFlushed(version, ofKey: key.span) ? nil : version
     }
 
     func exactVersion(of key: KeyFingerprint, at wall: WallTime) -> Version? {

@@ -69,7 +69,7 @@ struct NearRoute: Hashable, Sendable {
         let held = replica.store.metadata(forKey: key, in: slot)?.version
         let isInformed = isSynced || update?.isBlind == true || held != nil && update?.isRead != true
         guard replica.owns(slot), isInformed else { return .unable }
-        guard held ?? .least < floor else { return .ready }
+        guard held ?? .least < floor, !replica.store.isFlushed(floor, ofKey: key) else { return .ready }
         return held == nil && floor.timestamp.packed <= replica.store.evictedStamp(in: slot)
             ? .unable : .behind
     }
