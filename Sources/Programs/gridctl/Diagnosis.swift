@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridDocument
+import GridIdentity
 import GridRuntime
 
 /// What `doctor` finds in the answers about a cluster and about each of its members.
@@ -94,7 +95,7 @@ struct Diagnosis {
         }
         let misaddressed = Set(
             members.filter { $0["is_address_wrong"].text == "true" }.map { $0["name"].text })
-        return findings
+        return findings + loopbackAddresses
             + cluster["members"].items.filter { misaddressed.contains($0["name"].text) }.map {
                 Finding(
                     check: "addresses",
@@ -103,6 +104,16 @@ struct Diagnosis {
                     remedy:
                         "Set its local_address to an address of its host; clients that are sent there fail.")
             }
+    }
+
+    /// Such a member reaches itself, and the others answer on its connections, so only clients notice.
+    private var loopbackAddresses: [Finding] {
+        let live = cluster["members"].items.filter { $0["state"].text == "alive" }
+        let local = live.filter { NodeAddress($0["address"].text)?.isLoopback == true }
+        return Self.finding(
+            "addresses", "At a loopback address, unlike the other members",
+            local.count < live.count ? local : [],
+            "Set their local_address to an address that other hosts reach; clients that are sent there fail.")
     }
 
     private var membership: [Finding] {

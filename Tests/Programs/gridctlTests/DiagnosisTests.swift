@@ -61,6 +61,17 @@ struct DiagnosisTests {
             ])
     }
 
+    @Test("A loopback address is a finding only beside other addresses")
+    func loopback() throws {
+        let local = ["state": "alive", "address": "'127.0.0.1:7946'"]
+
+        #expect(try diagnosis(all: local).findings == [])
+        #expect(
+            try diagnosis(all: ["state": "alive", "address": "'10.0.0.1:7946'"], last: local).findings.map(
+                \.problem)
+                == ["At a loopback address, unlike the other members: 'c'."])
+    }
+
     @Test("Zones are compared by their memory, and a member without one is named")
     func zones() throws {
         #expect(
