@@ -31,6 +31,7 @@ package struct ReplicaCensus: Sendable {
         let quarantined = Set(members.lazy.filter(\.isOnTrial).map(\.name))
         self.init(
             of: members, wantedCount: Int(cache.host.identity.settings.replicaCount),
+            latestLeavers: Set(cache.host.overview.absentRestarters),
             quarantinedOwnSlots: cache.replica.ownership.table.members.contains {
                 $0.weight > 0 && quarantined.contains($0.id.name)
             })

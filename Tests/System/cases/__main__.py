@@ -138,6 +138,7 @@ CASES = {
         readiness.late_network,
         readiness.wrong_addresses,
         readiness.missing_replicas,
+        readiness.unfinished_restart,
         membership.leave_together,
         membership.leave_with_large_values,
         suspend.suspended_machine,

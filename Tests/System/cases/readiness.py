@@ -1,6 +1,7 @@
 """Cases in which a node could call itself ready, safe to stop or fully replicated too early."""
 
 import json
+import signal
 from collections.abc import Sequence
 
 from Tests.System.cases.stage import Stage
@@ -44,7 +45,7 @@ def _merge(stage: Stage, network: Network, cluster: Cluster, late: Node, keys: S
     owned = late.metrics()["owned_slots"]
     network.heal()
     wait_for("the merge", lambda: late.metrics()["owned_slots"] < owned)
-    is_safe = json.loads(cluster.nodes[0].get("/v1/safe-to-stop")[1])["is_safe"]
+    is_safe = _is_safe_to_stop(cluster.nodes[0])
     is_ready, found = late.is_ready(), stage.client(late).count_present(keys[::20])
     figure = f"{late.name} at the merge: ready {is_ready}, another safe to stop {is_safe}, {found} keys found"
     stage.report(figure, holds=not is_ready and not is_safe and found == len(keys[::20]))
@@ -98,3 +99,27 @@ def missing_replicas(stage: Stage) -> None:
         stage.report(f"{node.name}: {sync['obstacles']}", holds=holds and is_counted)
     first.delete(f"/v1/members/{crashed.name}")
     wait_for("the end of the wait", lambda: cluster.total("missing_replicas") == 0)
+
+
+def unfinished_restart(stage: Stage) -> None:
+    """A node that has left for a restart counts as missing until it returns or is forgotten."""
+    cluster = stage.cluster(3, copies=3)
+    for returns in (True, False):
+        first, restarting = cluster.nodes[0], cluster.nodes[2]
+        wait_for("a safe stop", lambda: all(map(_is_safe_to_stop, cluster.nodes)))
+        cluster.nodes = cluster.nodes[:2]
+        restarting.is_leaving = True
+        restarting.process.send_signal(signal.SIGUSR2)
+        restarting.finish_leave()
+        wait_for("both to count the missing replica", lambda: cluster.total("missing_replicas") == 2)
+        sync = json.loads(first.get("/v1/load")[1])["sync"]
+        stage.report(f"{sync['obstacles']}", holds=not sync["is_complete"] and sync["missing_replicas"] == 1)
+        if returns:
+            cluster.join(restarting.name, stage.binaries)
+        else:
+            first.delete(f"/v1/members/{restarting.name}")
+        wait_for("the end of the wait", lambda: cluster.total("missing_replicas") == 0)
+
+
+def _is_safe_to_stop(node: Node) -> bool:
+    return bool(json.loads(node.get("/v1/safe-to-stop")[1])["is_safe"])

@@ -149,6 +149,13 @@ package struct Node: ~Copyable, LinkOwner {
         isReady || !membership.isJoined || membership.liveMemberCount > 1 ? nil : refusals.first
     }
 
+    /// The names of the members that have left for a restart, and have neither returned nor been forgotten.
+    package var absentRestarters: [String] {
+        members.filter {
+            $0.state == .left && placer.pastRestarters.contains($0.id) && !replica.forgotten.contains($0.id)
+        }.map(\.id.name)
+    }
+
     package var addressProblem: AddressProblem? { addressCheck.problem }
 
     package var unansweredSeeds: [NodeAddress] { membership.unansweredSeeds }
@@ -309,8 +316,11 @@ package struct Node: ~Copyable, LinkOwner {
             joinIfAddressIsChecked(at: now, into: &effects)
         }
         perform(at: now, into: &effects)
-        // A node that is not ready yet makes its first placement without waiting for further deaths.
-        if schedule.isDue(at: now.instant, in: membership, mayWait: isReady) {
+        // Neither the first placement waits for further deaths, nor a merge, before which the node trusts its misses.
+        if isPlacementDue(at: now.instant),
+            schedule.isDue(
+                at: now.instant, in: membership, mayWait: isReady && !placer.expectsMerge(in: membership))
+        {
             place(at: now, into: &effects)
         }
         let called = handoff.ownersToHear(in: membership, at: now.instant)

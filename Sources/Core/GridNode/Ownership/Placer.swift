@@ -21,6 +21,8 @@ struct Placer: Sendable {
     private(set) var restart: Restart?
     /// The merge that the latest placement is due to.
     private(set) var merge: ClusterMerge?
+    /// The latest process of each name that has left for a restart.
+    private(set) var pastRestarters: [NodeID] = []
 
     private let replica: Replica
     private let configuration: NodeConfiguration
@@ -112,6 +114,12 @@ struct Placer: Sendable {
         return new
     }
 
+    /// Whether the next placement will be a merge.
+    func expectsMerge(in membership: borrowing Membership) -> Bool {
+        let live = membership.members.filter { $0.state.isLive && !replica.forgotten.contains($0.id) }
+        return merge(from: replica.ownership, meeting: live, as: membership.local.id) != nil
+    }
+
     /// A member has given notice; returns whether this node did not know that yet.
     mutating func noteDeparture(of member: NodeID) -> Bool {
         guard !leavers.contains(member), replica.ownership.table.index(of: member) != nil else {
@@ -125,6 +133,8 @@ struct Placer: Sendable {
     mutating func noteRestart(of member: NodeID) {
         if !restarters.contains(member), replica.ownership.table.index(of: member) != nil {
             restarters.append(member)
+            pastRestarters.removeAll { $0.hasSameName(as: member) }
+            pastRestarters = pastRestarters.suffix(Self.maximumAbsenceCount - 1) + [member]
         }
     }
 

@@ -1,5 +1,6 @@
 package import GridCache
 import GridDocument
+import GridDriver
 import GridIdentity
 import GridLink
 import GridReplication
@@ -81,7 +82,8 @@ extension SafetyReport {
     init(of cache: GridCache, latestLeavers: Set<String> = []) async {
         self.init(
             nodeName: cache.memberName, members: cache.members, syncStatuses: await cache.syncStatuses,
-            replicaCount: Int(cache.host.identity.settings.replicaCount), latestLeavers: latestLeavers)
+            replicaCount: Int(cache.host.identity.settings.replicaCount),
+            latestLeavers: latestLeavers.union(cache.host.overview.absentRestarters))
     }
 }
 
