@@ -86,6 +86,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let prompts = Capabilities(rawValue: 17_179_869_184)
     /// Requests in a batch that are executed only if the one before them is.
     package static let requestChains = Capabilities(rawValue: 34_359_738_368)
+    /// Not a capability: the process leaves for a restart, which as a new member state older nodes could not pass on.
+    package static let leavesForRestart = Capabilities(rawValue: 68_719_476_736)
 
     /// What this code understands.
     package static let current: Capabilities = [

@@ -76,6 +76,9 @@ package struct Membership: ~Copyable {
         context.finish(into: &effects)
     }
 
+    /// Notes that a member, which can be this node, is about to leave for a restart.
+    package mutating func noteRestart(of member: NodeID) { context.table.noteRestart(of: member) }
+
     /// Continues as a new process of the same name, with `epoch` or the current epoch plus one, whichever is higher.
     package mutating func renew(asEpoch epoch: UInt64, at now: Instant, into effects: inout MembershipEffects)
     {

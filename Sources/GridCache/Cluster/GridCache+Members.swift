@@ -30,6 +30,8 @@ extension GridCache {
         public let state: State
         /// Whether it is in crash-loop quarantine and owns no slots until it has been stable for a while.
         public let isOnTrial: Bool
+        /// Whether it has left for a restart, and so without a handoff.
+        let isRestarting: Bool
     }
 
     /// All known members including this one, sorted by name; dead and departed members are forgotten
@@ -51,5 +53,6 @@ extension GridCache.Member {
             case .left: .left
             }
         isOnTrial = member.isOnTrial
+        isRestarting = member.isRestarting
     }
 }

@@ -13,12 +13,14 @@ package struct ReplicaCensus: Sendable {
     /// The members that would own slots if they had not failed or recently left.
     package let absentees: [GridCache.Member]
 
-    /// `latestLeavers`: those that left, and will probably return.
+    /// `latestLeavers`: those that left with a handoff, but will probably return.
     package init(
         of members: [GridCache.Member], wantedCount: Int, latestLeavers: Set<String> = [],
         quarantinedOwnSlots: Bool = false
     ) {
-        let hosts = members.filter { $0.weight > 0 && ($0.state != .left || latestLeavers.contains($0.name)) }
+        let hosts = members.filter {
+            $0.weight > 0 && ($0.state != .left || $0.isRestarting || latestLeavers.contains($0.name))
+        }
         func ownsSlots(_ member: GridCache.Member) -> Bool {
             [.alive, .suspected].contains(member.state) && (!member.isOnTrial || quarantinedOwnSlots)
         }
@@ -31,7 +33,6 @@ package struct ReplicaCensus: Sendable {
         let quarantined = Set(members.lazy.filter(\.isOnTrial).map(\.name))
         self.init(
             of: members, wantedCount: Int(cache.host.identity.settings.replicaCount),
-            latestLeavers: Set(cache.host.overview.absentRestarters),
             quarantinedOwnSlots: cache.replica.ownership.table.members.contains {
                 $0.weight > 0 && quarantined.contains($0.id.name)
             })

@@ -325,7 +325,6 @@ final class ControlDriver: @unchecked Sendable {
             overview.membership = node.membershipStatistics
             overview.condition = node.membershipCondition
             overview.unansweredSeeds = node.unansweredSeeds
-            overview.absentRestarters = node.absentRestarters
         }
         countInitialMembers(in: &overview, of: driver.inspect { $0.replica })
         overview.isFindingMembers = driver.inspect { $0.isFindingMembers(at: loop.now) }

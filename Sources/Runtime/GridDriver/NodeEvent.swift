@@ -75,8 +75,6 @@ package struct NodeOverview: Hashable, Sendable {
     package var refusal: SeedRefusal?
     package var addressProblem: AddressProblem?
     package var unansweredSeeds: [NodeAddress] = []
-    /// The names of the members that have left for a restart and not returned.
-    package var absentRestarters: [String] = []
     /// How many more members the node has to see before it first reports readiness; it serves meanwhile.
     package var awaitedMemberCount = 0
     /// Whether the node has yet to place the slots on the members that it awaits.

@@ -102,7 +102,10 @@ def missing_replicas(stage: Stage) -> None:
 
 
 def unfinished_restart(stage: Stage) -> None:
-    """A node that has left for a restart counts as missing until it returns or is forgotten."""
+    """A node that has left for a restart counts as missing until it returns or is forgotten.
+
+    That holds also at a process that has started since.
+    """
     cluster = stage.cluster(3, copies=3)
     for returns in (True, False):
         first, restarting = cluster.nodes[0], cluster.nodes[2]
@@ -112,8 +115,13 @@ def unfinished_restart(stage: Stage) -> None:
         restarting.process.send_signal(signal.SIGUSR2)
         restarting.finish_leave()
         wait_for("both to count the missing replica", lambda: cluster.total("missing_replicas") == 2)
-        sync = json.loads(first.get("/v1/load")[1])["sync"]
-        stage.report(f"{sync['obstacles']}", holds=not sync["is_complete"] and sync["missing_replicas"] == 1)
+        cluster.leave(second := cluster.nodes[1])
+        cluster.join(second.name, stage.binaries)
+        cluster.settle()
+        for node in cluster.nodes:
+            sync = json.loads(node.get("/v1/load")[1])["sync"]
+            holds = not sync["is_complete"] and sync["missing_replicas"] == 1
+            stage.report(f"{node.name}: {sync['obstacles']}", holds=holds)
         if returns:
             cluster.join(restarting.name, stage.binaries)
         else:

@@ -54,7 +54,7 @@ package struct Member: Hashable, Sendable {
     package var relapseCount: UInt8
     /// The capabilities that the member is known to have.
     ///
-    /// They never change within an epoch, but a member with wire version 1.0 omits them from the claims that it passes on.
+    /// None is lost within an epoch, but a member with wire version 1.0 omits them from the claims that it passes on.
     package var capabilities: Capabilities
 
     /// No incarnation is higher, so that counting one up never overflows.
@@ -97,6 +97,9 @@ extension Member {
 
     /// Whether it has asked to own nothing.
     package var wantsNoSlots: Bool { capabilities.contains(.ownsNothing) }
+
+    /// Whether it has left for a restart, and so without a handoff.
+    package var isRestarting: Bool { state == .left && capabilities.contains(.leavesForRestart) }
 
     /// The same member in another state.
     func changed(to state: MemberState) -> Member {

@@ -238,6 +238,12 @@ package struct MemberTable: Sendable {
         capabilityRevision += 1
     }
 
+    /// Notes that the process is about to leave for a restart; that is gossiped with its leave.
+    mutating func noteRestart(of member: NodeID) {
+        guard let place = place(named: member.name), records[place].member.id == member else { return }
+        records[place].member.capabilities.insert(.leavesForRestart)
+    }
+
     /// Removes the expired tombstones and returns their places, whose records stay readable until the next insertion.
     package mutating func removeExpired(at now: Instant) -> [Int] {
         let expired = places.filter { records[$0].expiresAt <= now }

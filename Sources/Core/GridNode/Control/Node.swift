@@ -149,13 +149,6 @@ package struct Node: ~Copyable, LinkOwner {
         isReady || !membership.isJoined || membership.liveMemberCount > 1 ? nil : refusals.first
     }
 
-    /// The names of the members that have left for a restart, and have neither returned nor been forgotten.
-    package var absentRestarters: [String] {
-        members.filter {
-            $0.state == .left && placer.pastRestarters.contains($0.id) && !replica.forgotten.contains($0.id)
-        }.map(\.id.name)
-    }
-
     package var addressProblem: AddressProblem? { addressCheck.problem }
 
     package var unansweredSeeds: [NodeAddress] { membership.unansweredSeeds }
@@ -224,7 +217,7 @@ package struct Node: ~Copyable, LinkOwner {
         guard departure == nil else { return }
         replica.slots.advance(by: .beginLeaving)
         departure = Departure(at: now.instant, timeout: timeout, limit: limit, isRestart: isRestart)
-        if isRestart { placer.noteRestart(of: id) }
+        if isRestart { placer.noteRestart(of: id, in: &membership) }
         continueDeparture(at: now, into: &effects)
     }
 
@@ -401,7 +394,7 @@ package struct Node: ~Copyable, LinkOwner {
         case MessageKind.departure:
             handoff.keepStrays(until: now.instant + Departure.noticeInterval * 6)
             guard let leaver = links.peer(of: link) else { return }
-            if reader.remainingByteCount > 0 { placer.noteRestart(of: leaver) }
+            if reader.remainingByteCount > 0 { placer.noteRestart(of: leaver, in: &membership) }
             if placer.noteDeparture(of: leaver), isHandingOff { place(at: now, into: &effects) }
         case MessageKind.handoffQuestion:
             let placement = try reader.readUInt64()

@@ -21,8 +21,6 @@ struct Placer: Sendable {
     private(set) var restart: Restart?
     /// The merge that the latest placement is due to.
     private(set) var merge: ClusterMerge?
-    /// The latest process of each name that has left for a restart.
-    private(set) var pastRestarters: [NodeID] = []
 
     private let replica: Replica
     private let configuration: NodeConfiguration
@@ -130,11 +128,10 @@ struct Placer: Sendable {
     }
 
     /// A member that leaves will return at once under its name.
-    mutating func noteRestart(of member: NodeID) {
+    mutating func noteRestart(of member: NodeID, in membership: inout Membership) {
+        membership.noteRestart(of: member)
         if !restarters.contains(member), replica.ownership.table.index(of: member) != nil {
             restarters.append(member)
-            pastRestarters.removeAll { $0.hasSameName(as: member) }
-            pastRestarters = pastRestarters.suffix(Self.maximumAbsenceCount - 1) + [member]
         }
     }
 

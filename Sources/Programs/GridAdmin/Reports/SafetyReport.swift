@@ -82,8 +82,7 @@ extension SafetyReport {
     init(of cache: GridCache, latestLeavers: Set<String> = []) async {
         self.init(
             nodeName: cache.memberName, members: cache.members, syncStatuses: await cache.syncStatuses,
-            replicaCount: Int(cache.host.identity.settings.replicaCount),
-            latestLeavers: latestLeavers.union(cache.host.overview.absentRestarters))
+            replicaCount: Int(cache.host.identity.settings.replicaCount), latestLeavers: latestLeavers)
     }
 }
 
