@@ -309,11 +309,7 @@ package struct Node: ~Copyable, LinkOwner {
             joinIfAddressIsChecked(at: now, into: &effects)
         }
         perform(at: now, into: &effects)
-        // Neither the first placement waits for further deaths, nor a merge, before which the node trusts its misses.
-        if isPlacementDue(at: now.instant),
-            schedule.isDue(
-                at: now.instant, in: membership, mayWait: isReady && !placer.expectsMerge(in: membership))
-        {
+        if schedule.isDue(at: now.instant, in: membership, mayWait: placer.mayWait(in: membership)) {
             place(at: now, into: &effects)
         }
         let called = handoff.ownersToHear(in: membership, at: now.instant)

@@ -46,11 +46,11 @@ package struct PlacementSchedule: Hashable, Sendable {
 
     /// Whether the slots are to be placed now; while further members are about to be declared dead, it is asked again later, if
     /// the node `mayWait`.
-    package mutating func isDue(at now: Instant, in membership: borrowing Membership, mayWait: Bool = true)
-        -> Bool
-    {
+    package mutating func isDue(
+        at now: Instant, in membership: borrowing Membership, mayWait: @autoclosure () -> Bool = true
+    ) -> Bool {
         guard let dueAt, dueAt <= now else { return false }
-        guard mayWait, membership.expectsDeaths(at: now), now < waitEndsAt else { return true }
+        guard membership.expectsDeaths(at: now), now < waitEndsAt, mayWait() else { return true }
         self.dueAt = min(now + membership.configuration.gossipInterval, waitEndsAt)
         return false
     }

@@ -45,7 +45,7 @@ struct Placer: Sendable {
     mutating func place(on membership: inout Membership, isLeaving: Bool, at now: Moment) -> Ownership? {
         guard membership.isJoined else { return nil }
         let own = membership.local.id
-        let members = membership.members.filter { $0.id == own || !replica.forgotten.contains($0.id) }
+        let (members, live) = self.members(of: membership)
         let strangers = membership.findStrangers().map { address in
             NodeID(name: String(address.description.prefix(255)), epoch: 0)
         }
@@ -56,8 +56,6 @@ struct Placer: Sendable {
         // A member that has crashed is marked as left, too, when another one takes its address. It has given no notice.
         replica.completeness.noteLeavers(
             members.filter { $0.state == .left && leavers.contains($0.id) }.map(\.id))
-        // A node that is held down stays in its own table without slots, so that it can go on forwarding requests to the owners.
-        let live = members.filter { $0.state.isLive || ($0.id == own && membership.isHeldDown) }
         leavers.removeAll { leaver in !live.contains { $0.id == leaver } }
         replica.collections.note(
             olderMembers: live.filter { !$0.capabilities.contains(.collections) }.map(\.id))
@@ -112,10 +110,12 @@ struct Placer: Sendable {
         return new
     }
 
-    /// Whether the next placement will be a merge.
-    func expectsMerge(in membership: borrowing Membership) -> Bool {
-        let live = membership.members.filter { $0.state.isLive && !replica.forgotten.contains($0.id) }
-        return merge(from: replica.ownership, meeting: live, as: membership.local.id) != nil
+    /// Whether the next placement may wait for further deaths.
+    ///
+    /// The first one may not, nor may a merge, before which the node trusts its misses.
+    func mayWait(in membership: borrowing Membership) -> Bool {
+        let (old, live) = (replica.ownership, members(of: membership).live)
+        return old.localIndex != nil && merge(from: old, meeting: live, as: membership.local.id) == nil
     }
 
     /// A member has given notice; returns whether this node did not know that yet.
@@ -147,6 +147,14 @@ struct Placer: Sendable {
         precondition(
             outboxes.elementsEqual(replica.ownership.outboxes.compactMap { $0 }, by: ===),
             "outboxes are not published")
+    }
+
+    /// The members that are not forgotten, and those of them that get a place in the table.
+    private func members(of membership: borrowing Membership) -> (known: [Member], live: [Member]) {
+        let (own, isHeldDown) = (membership.local.id, membership.isHeldDown)
+        let known = membership.members.filter { $0.id == own || !replica.forgotten.contains($0.id) }
+        // A node that is held down stays in its own table without slots, so that it can go on forwarding requests to the owners.
+        return (known, known.filter { $0.state.isLive || ($0.id == own && isHeldDown) })
     }
 
     /// A member that returns after it was declared dead is no newcomer: it syncs again when it refutes its death.
