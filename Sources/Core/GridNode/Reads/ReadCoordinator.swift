@@ -42,7 +42,7 @@ struct ReadCoordinator: ~Copyable {
         /// Makes the read see what this node has written: a majority or a floor alone may miss it.
         mutating func includeOwnWrites(at replica: Replica, _ wall: WallTime) {
             let (key, writes) = (key, replica.recentWrites)
-            ownWrite = writes.exactVersion(ofKey: key, at: replica, wall)
+            ownWrite = writes.exactVersion(ofKey: key.span, at: replica, wall)
             switch writes.requirement(ofKey: key.span, replica.fingerprint(of: key.span), at: replica, wall) {
             case .nothing: break
             case .atLeast(let version): followsOwnWrite = version != ownWrite
@@ -172,7 +172,8 @@ struct ReadCoordinator: ~Copyable {
         let ownership = replica.ownership
         let primary = ownership.table.primary(of: forwarded.slot).map { ownership.addresses[Int($0)] }
         let avoided = primary.flatMap { rpc.isSilent($0, at: now) ? $0 : nil }
-        var written = replica.recentWrites.exactVersion(ofKey: forwarded.operation.key, at: replica, now.wall)
+        var written = replica.recentWrites.exactVersion(
+            ofKey: forwarded.operation.key.span, at: replica, now.wall)
         // A congested link can be silent too, so the read insists on the primary's write at first. After three times the silence
         // limit it accepts any owner's answer, because reads must not fail for longer than writes do.
         if let avoided, let start = rpc.links.probeStart(at: avoided),

@@ -63,22 +63,22 @@ final class RecentWrites: Sendable {
         guard _slowPath(isByKey) else { return .nothing }
         let version = max(
             keys.version(for: fingerprint.hash), leftover(ofKey: key, in: fingerprint.slot, at: replica))
-        // No owner keeps a flushed write, and this node hides all that is older.
-        return version > bound(at: wall) && !replica.store.isFlushed(version, ofKey: key)
-            ? .atLeast(version) : .nothing
+        return isFloor(version, ofKey: key, at: replica, wall) ? .atLeast(version) : .nothing
     }
 
     /// The version of a recent write, if it was noted by key and has not been flushed.
-    func exactVersion(ofKey key: [UInt8], at replica: Replica, _ wall: WallTime) -> Version? {
-        guard keys.byteCount > 0, let version = exactVersion(of: replica.fingerprint(of: key.span), at: wall)
-        else { return nil }
-        return replica.store.isFlushed(version, ofKey: key.span) ? nil : version
+    func exactVersion(ofKey key: Span<UInt8>, at replica: Replica, _ wall: WallTime) -> Version? {
+        guard keys.byteCount > 0 else { return nil }
+        let version = keys.version(for: replica.fingerprint(of: key).hash)
+        return !version.standsForLoss && isFloor(version, ofKey: key, at: replica, wall) ? version : nil
     }
 
-    func exactVersion(of key: KeyFingerprint, at wall: WallTime) -> Version? {
-        guard keys.byteCount > 0 else { return nil }
-        let version = keys.version(for: key.hash)
-        return version > bound(at: wall) && !version.standsForLoss ? version : nil
+    /// Whether a read still has to find the write; no owner keeps a flushed one, and this node hides all that is older.
+    @inline(__always)
+    private func isFloor(_ version: Version, ofKey key: Span<UInt8>, at replica: Replica, _ wall: WallTime)
+        -> Bool
+    {
+        version > bound(at: wall) && !replica.store.isFlushed(version, ofKey: key)
     }
 
     /// The floor for a key in a slot that this node has lost: its version in the store, or else the slot's eviction stamp.

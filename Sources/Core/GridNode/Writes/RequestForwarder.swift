@@ -280,7 +280,7 @@ struct RequestForwarder: ~Copyable {
         case .notPrimary where forwarded.operation.isPlainRead:
             // If the version of this node's write is known, any owner that has it can answer.
             let version = replica.recentWrites.exactVersion(
-                ofKey: forwarded.operation.key, at: replica, now.wall)
+                ofKey: forwarded.operation.key.span, at: replica, now.wall)
             mayGoOn =
                 !isPassedUp && age < configuration.failoverTimeout
                 && (version == nil || replica.readsFromPrimary)

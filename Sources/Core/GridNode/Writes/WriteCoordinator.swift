@@ -428,7 +428,7 @@ struct WriteCoordinator: ~Copyable {
             if forwarded.operation.isPlainRead, case .read(let form, _, _, _) = answer,
                 now.instant < forwarded.endsAt,
                 let written = replica.recentWrites.exactVersion(
-                    ofKey: forwarded.operation.key, at: replica, now.wall),
+                    ofKey: forwarded.operation.key.span, at: replica, now.wall),
                 form?.metadata.version ?? .least < written,
                 // If the primary lacks a version that it assigned itself, it has evicted the entry, and its answer stands.
                 written.origin != replica.ownership.primaryOrigin(of: forwarded.slot)
