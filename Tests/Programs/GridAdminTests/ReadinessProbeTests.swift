@@ -15,7 +15,7 @@ struct ReadinessProbeTests {
     private func obstacle(_ change: (inout NodeOverview) -> Void) throws -> String? {
         var overview = NodeOverview()
         change(&overview)
-        return Readiness.obstacleToJoining(in: overview, at: try #require(NodeAddress("10.0.0.2:7946")))
+        return ReadinessRules.obstacleToJoining(in: overview, at: try #require(NodeAddress("10.0.0.2:7946")))
     }
 
     @Test("A node is ready once it has received what it owns, and stays so when it is to own more")
@@ -49,7 +49,9 @@ struct ReadinessProbeTests {
         }
 
         #expect(
-            [nil, statuses, [statuses[0], statuses[0]]].map(Readiness.isNewCluster) == [false, false, true])
+            [nil, statuses, [statuses[0], statuses[0]]].map(ReadinessRules.isNewCluster) == [
+                false, false, true,
+            ])
     }
 
     @Test("A drained node is not ready until it is taken back")

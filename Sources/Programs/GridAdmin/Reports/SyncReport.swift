@@ -1,5 +1,6 @@
 import GridCache
 import GridDocument
+import GridDriver
 import GridIdentity
 import GridReplication
 
@@ -34,7 +35,9 @@ struct SyncReport {
         return own.isEmpty && !isPlaced ? ["the members do not agree on the placement yet"] : own
     }
 
-    private var isNew: Bool { Readiness.isNewCluster(syncStatuses.count == rows.count ? syncStatuses : nil) }
+    private var isNew: Bool {
+        ReadinessRules.isNewCluster(syncStatuses.count == rows.count ? syncStatuses : nil)
+    }
 
     private var syncStatuses: [SyncStatus] { rows.compactMap { $0.load?.health?.syncStatus } }
 
