@@ -14,9 +14,10 @@ extension MemberMetric {
     ]
 
     private static let members = [
-        MemberMetric(.gauge, "gridcache_ready", "Whether this node serves requests: 1 or 0.") {
-            .flag($0.cache.isReady)
-        },
+        MemberMetric(
+            .gauge, "gridcache_ready",
+            "Whether this node has joined its cluster and synced its slots after its start: 1 or 0."
+        ) { .flag($0.isReady) },
         MemberMetric(
             .gauge, "gridcache_members", by: "state", "Members known to this node, including itself."
         ) {

@@ -1,13 +1,19 @@
+internal import GridDriver
+internal import GridLink
 package import GridSnapshot
 
 /// What the metrics of a member are read from, as of one moment.
 package struct MemberSnapshot: Sendable {
+    package var isReady: Bool
     package var members: [GridCache.Member]
     package var replicas: ReplicaCensus
     package var cache: GridCache.Statistics
     package var snapshots: SnapshotStatistics
 
     package init(of cache: GridCache) {
+        let host = cache.host
+        isReady =
+            ReadinessRules.obstacle(in: host.overview, of: host.replica, at: host.identity.address) == nil
         members = cache.members
         replicas = ReplicaCensus(of: cache)
         self.cache = cache.statistics

@@ -1,6 +1,6 @@
 package import GridIdentity
 import GridLink
-import GridNode
+package import GridNode
 package import GridReplication
 
 /// Whether a member has started up: it has joined its cluster, and has once held all keys of its slots.
@@ -8,6 +8,15 @@ package import GridReplication
 /// Later changes of ownership do not matter: other owners answer meanwhile, and a whole cluster must not become unready because
 /// one member has gone.
 package enum ReadinessRules {
+    /// Why the member is not ready, as far as it can tell without asking the others; `nil` if it is ready.
+    package static func obstacle(in overview: NodeOverview, of replica: Replica, at address: NodeAddress)
+        -> String?
+    {
+        if let obstacle = obstacleToJoining(in: overview, at: address) { return obstacle }
+        guard !replica.slots.hasCaughtUp() else { return nil }
+        return "the node has synced \(replica.slots.syncedCount) of its \(replica.slots.ownedCount) slots"
+    }
+
     /// Why the member is not part of its cluster yet; `nil` if it is.
     package static func obstacleToJoining(in overview: NodeOverview, at address: NodeAddress) -> String? {
         if let problem = overview.addressProblem, problem != .unreachable {

@@ -27,8 +27,10 @@ struct ReadinessProbeTests {
 
         cache.replica.slots.unsettle(.all)
         #expect(await probe.obstacle(of: cache) == nil)
+        #expect(MemberSnapshot(of: cache).isReady)
 
         cache.replica.slots.restartCatchUp()
+        #expect(!MemberSnapshot(of: cache).isReady)
         #expect(
             await probe.obstacle(of: cache)
                 == "the node has synced 0 of its \(cache.statistics.ownedSlotCount) slots")

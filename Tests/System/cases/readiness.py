@@ -2,7 +2,11 @@
 
 import json
 import signal
+import socket
+import tempfile
 from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
 
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.cluster import Cluster
@@ -10,6 +14,23 @@ from Tests.System.rig.network import PEER_PORT, Network
 from Tests.System.rig.node import Node, wait_for
 
 NAMES = ("a", "b", "c", "d")
+
+
+class _Supervisor:
+    """Receives what a node tells systemd."""
+
+    def __init__(self, stage: Stage) -> None:
+        self.path = stage.enter_context(tempfile.TemporaryDirectory(prefix="gridcache-")) + "/notify"
+        self._socket = stage.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        self._socket.bind(self.path)
+        self._socket.setblocking(False)
+        self._news = b""
+
+    def has_heard(self, news: str) -> bool:
+        with suppress(BlockingIOError):
+            for _ in range(1000):
+                self._news += self._socket.recv(4096)
+        return news.encode() in self._news
 
 
 def _hosts(stage: Stage, copies: int, transport: str) -> tuple[Network, Cluster]:
@@ -21,9 +42,8 @@ def _hosts(stage: Stage, copies: int, transport: str) -> tuple[Network, Cluster]
     return network, stage.enter_context(Cluster(copies, flags))
 
 
-def _launch(stage: Stage, network: Network, cluster: Cluster, host: str, flags: Sequence[str]) -> Node:
-    seeds = ["--seed-addrs", ",".join(node.address for node in cluster.nodes)]
-    return cluster.launch(host, stage.binaries, [*seeds, *flags], network.host(host))
+def _seeds(cluster: Cluster) -> list[str]:
+    return ["--seed-addrs", ",".join(node.address for node in cluster.nodes)]
 
 
 def late_network(stage: Stage) -> None:
@@ -36,24 +56,43 @@ def late_network(stage: Stage) -> None:
     for name, minimum in (("c", 2), ("d", 1)):
         network.partition([name])
         flags = ["--local-address", network.address(name), "--min-initial-members", str(minimum)]
-        late = _launch(stage, network, cluster, name, flags)
-        _merge(stage, network, cluster, late, keys)
+        supervisor, host = _Supervisor(stage), network.host(name)
+        host = replace(host, launcher=(*host.launcher, "/usr/bin/env", f"NOTIFY_SOCKET={supervisor.path}"))
+        late = cluster.launch(name, stage.binaries, [*flags, *_seeds(cluster)], host)
+        # A node that need not wait for others has told systemd already that it is ready.
+        _merge(stage, network, cluster, late, keys, supervisor if minimum > 1 else None)
 
 
-def _merge(stage: Stage, network: Network, cluster: Cluster, late: Node, keys: Sequence[str]) -> None:
+def _merge(
+    stage: Stage,
+    network: Network,
+    cluster: Cluster,
+    late: Node,
+    keys: Sequence[str],
+    supervisor: _Supervisor | None,
+) -> None:
     wait_for("a cluster of its own", lambda: "node.alone" in late.log)
+    client = stage.client(late)
+
+    def claims_readiness() -> bool:
+        is_announced = supervisor is not None and supervisor.has_heard("READY=1")
+        is_reported = late.metrics()["ready"] == 1 or client.info()["ready"] == "1"
+        return is_announced or is_reported or late.is_ready()
+
     owned = late.metrics()["owned_slots"]
     network.heal()
     wait_for("the merge", lambda: late.metrics()["owned_slots"] < owned)
     is_safe = _is_safe_to_stop(cluster.nodes[0])
-    is_ready, found = late.is_ready(), stage.client(late).count_present(keys[::20])
+    is_ready, found = claims_readiness(), client.count_present(keys[::20])
     figure = f"{late.name} at the merge: ready {is_ready}, another safe to stop {is_safe}, {found} keys found"
     stage.report(figure, holds=not is_ready and not is_safe and found == len(keys[::20]))
-    wait_for(f"{late.name} to be ready", late.is_ready)
+    wait_for(f"{late.name} to be ready", claims_readiness)
     held = late.metrics()["entries"]
     cluster.nodes = [*cluster.nodes, late]
     cluster.settle()
     expected = late.metrics()["entries"]
+    if supervisor:
+        wait_for("the notice to systemd", lambda: supervisor.has_heard("READY=1"))
     stage.report(f"{late.name} is ready with {held:.0f} of {expected:.0f} keys", holds=held == expected)
 
 
@@ -69,7 +108,8 @@ def _misaddress(stage: Stage, transport: str) -> None:
     first, original = (
         cluster.join(name, stage.binaries, network.address(name), network.host(name)) for name in NAMES[:2]
     )
-    typo = _launch(stage, network, cluster, "c", ["--local-address", network.address("c").replace(":", "3:")])
+    flags = ["--local-address", network.address("c").replace(":", "3:"), *_seeds(cluster)]
+    typo = cluster.launch("c", stage.binaries, flags, network.host("c"))
     flags = ["--local-address", original.address, "--seed-addrs", first.address]
     copy = cluster.launch(original.name, stage.binaries, flags, network.host("d"))
     wait_for("both to name the cause", lambda: all("node.wrong_address" in each.log for each in (typo, copy)))

@@ -92,6 +92,12 @@ class RESPClient(Connection):
             raise CheckError(f"{command[0]!r} was answered with {reply!r}, not a number")
         return reply
 
+    def info(self) -> dict[str, str]:
+        text = self.call("INFO")
+        if not isinstance(text, bytes):
+            raise CheckError(f"INFO was answered with {text!r}")
+        return dict(line.split(":", 1) for line in text.decode().splitlines() if ":" in line)
+
     def count_present(self, keys: Iterable[str]) -> int:
         return self.perform(("EXISTS", key) for key in keys).count(1)
 

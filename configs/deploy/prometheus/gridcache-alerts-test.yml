@@ -43,6 +43,17 @@ tests:
       - expr: count by (job) (ALERTS{alertname="GridCacheReplicasMissing", alertstate="firing"})
         eval_time: 8m
         exp_samples: [{labels: '{job="short"}', value: 1}]
+  - name: An unready node fires the alert unless its sync makes progress
+    interval: 1m
+    input_series:
+      - {series: 'gridcache_ready{instance="syncing"}', values: "0x10"}
+      - {series: 'gridcache_synced_slots{instance="syncing"}', values: "0+100x10"}
+      - {series: 'gridcache_ready{instance="stuck"}', values: "0x10"}
+      - {series: 'gridcache_synced_slots{instance="stuck"}', values: "0 100x9"}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="GridCacheNodeNotReady", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{instance="stuck"}', value: 1}]
   - name: A held-down node fires the alert although it is ready
     interval: 1m
     input_series:

@@ -16,17 +16,16 @@ extension GridCache {
                 return "the node is restoring snapshot \(id): \(restore.restorePercentage) %"
             }
             let overview = host.overview
-            if let obstacle = ReadinessRules.obstacleToJoining(in: overview, at: host.identity.address) {
-                return obstacle
+            var obstacle: String? {
+                ReadinessRules.obstacle(in: overview, of: replica, at: host.identity.address)
             }
-            if replica.slots.hasCaughtUp() { return nil }
             // While this node is still discovering members, the known ones cannot answer for those in another zone.
-            if !overview.isFindingMembers, ReadinessRules.isNewCluster(await syncStatuses?.map(\.syncStatus))
+            if obstacle != nil, overview.hasJoined, !overview.isFindingMembers,
+                ReadinessRules.isNewCluster(await syncStatuses?.map(\.syncStatus))
             {
                 replica.slots.skipCatchUp()
-                return nil
             }
-            return "the node has synced \(replica.slots.syncedCount) of its \(replica.slots.ownedCount) slots"
+            return obstacle
         }
     }
 }

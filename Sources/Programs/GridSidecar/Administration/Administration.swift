@@ -237,6 +237,7 @@ final class Administration: Sendable {
         baseline.subtract(from: &server, &store)
         var commands = CommandStatistics()
         for roster in rosters { commands.add(roster.commandStatistics) }
+        let overview = node.overview
         return ServerSnapshot(
             advertisedRedisVersion: configuration.session.advertisedRedisVersion,
             isCluster: configuration.session.isCluster,
@@ -254,7 +255,10 @@ final class Administration: Sendable {
             replica: node.replica.statistics, syncedSlotCount: node.replica.slots.syncedCount,
             crashCount: node.replica.ownership.crashCount, planes: planes, commands: commands,
             percentiles: percentiles.withLock { $0 },
-            overview: node.overview, snapshots: node.snapshots?.statistics ?? SnapshotStatistics())
+            overview: overview,
+            isReady: ReadinessRules.obstacle(in: overview, of: node.replica, at: node.identity.address)
+                == nil,
+            snapshots: node.snapshots?.statistics ?? SnapshotStatistics())
     }
 }
 

@@ -238,7 +238,7 @@ struct ServerReport {
             ("node_name", node.name),
             ("node_epoch", present.epoch),
             ("node_address", snapshot.identity.address),
-            ("ready", overview.isReady ? 1 : 0),
+            ("ready", snapshot.isReady ? 1 : 0),
             ("view_hash", overview.viewHash.paddedHexadecimal),
             ("live_members", overview.liveMemberCount),
             ("known_members", overview.members.count),

@@ -46,6 +46,8 @@ struct ServerSnapshot: Sendable {
     var commands = CommandStatistics()
     var percentiles = Percentile.standard
     var overview: NodeOverview
+    /// See ``GridDriver/ReadinessRules``.
+    var isReady = false
     var snapshots = SnapshotStatistics()
     var zone = ""
     /// The node's main port, for a client of its replica port.

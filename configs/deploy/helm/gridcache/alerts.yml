@@ -4,14 +4,14 @@ groups:
   - name: gridcache
     rules:
       - alert: GridCacheNodeNotReady
-        expr: gridcache_ready == 0
+        expr: gridcache_ready == 0 unless changes(gridcache_synced_slots[2m]) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is not ready"
           description: >-
-            The node has not joined its cluster. Check its log for link.refused, link.refused_by_peer and
-            link.distrusted.
+            The node has not joined its cluster, or its first sync makes no progress. Its /readyz gives the reason;
+            check its log for link.refused, link.refused_by_peer and link.distrusted.
 
       - alert: GridCacheNodeHeldDown
         expr: gridcache_held_down == 1
