@@ -152,9 +152,8 @@ final class Administration: Sendable {
             completion(
                 snapshots.beginSave() ? .begunSaving : .refused("ERR Background save already in progress"))
         case .tellLatestSave:
-            // Before the first save, Redis reports its start time, which is this node's epoch.
-            let time = node.snapshots?.statistics.completedAt?.milliseconds ?? node.identity.node.epoch
-            completion(.count(Int(time / 1_000)))
+            let snapshots = node.snapshots?.statistics ?? SnapshotStatistics()
+            completion(.count(ServerReport.latestSaveTime(in: snapshots, of: node.identity.node)))
         case .tellFrequency(let name):
             hotKeys.findFrequency(ofKey: name, on: plane) { completion(.count($0)) }
         case .describeCluster(let form):

@@ -35,6 +35,11 @@ struct ServerReport {
         }.joined(separator: "\r\n")
     }
 
+    /// The Unix time of `LASTSAVE`; before the first save, Redis reports its start time, which is the node's epoch.
+    static func latestSaveTime(in snapshots: SnapshotStatistics, of node: NodeID) -> Int {
+        Int((snapshots.completedAt?.milliseconds ?? node.epoch) / 1_000)
+    }
+
     private typealias Line = (String, any CustomStringConvertible)
 
     private struct Section {
@@ -149,7 +154,7 @@ struct ServerReport {
             ("loading", snapshot.overview.isReady ? 0 : 1),
             ("async_loading", 0),
             ("rdb_bgsave_in_progress", snapshot.snapshots.isSaving ? 1 : 0),
-            ("rdb_last_save_time", (snapshot.snapshots.completedAt?.milliseconds ?? 0) / 1_000),
+            ("rdb_last_save_time", Self.latestSaveTime(in: snapshot.snapshots, of: snapshot.identity.node)),
             ("rdb_last_bgsave_status", snapshot.snapshots.problem == nil ? "ok" : "err"), ("aof_enabled", 0),
             ("aof_rewrite_in_progress", 0),
         ]

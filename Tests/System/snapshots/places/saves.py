@@ -52,6 +52,7 @@ def last_save(stage: Stage) -> None:
             earlier.expect("Background saving started", "BGSAVE")
             wait_for("the first manifest", is_reached[0].is_set)
             before = client.number("LASTSAVE")
+            require(int(client.info()["rdb_last_save_time"]) == before, "INFO and LASTSAVE differ")
             client.expect("Background saving started", "BGSAVE")
             is_released[0].set()
             wait_for("the second manifest", is_reached[1].is_set)
