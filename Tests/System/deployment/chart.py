@@ -47,6 +47,7 @@ MISTAKES: list[tuple[Values, str]] = [
     ({"replica": 5}, "replica"),
     ({"replicaCount": 5}, "5 exceeds the 3 pods. Set replicas"),
     ({"replicaCount": 3, "copiesPerKey": 2}, "remove replicaCount"),
+    ({"settings": {"replica_count": 3}, "copiesPerKey": 2}, "remove settings.replica_count"),
     ({"image": {"tag": 1.5}}, "tag"),
     ({"networkPolicy": {"clientNamespaces": ["*"]}}, "clientNamespaces"),
     ({"auth": {"enabled": False}}, "networkPolicy.enabled"),

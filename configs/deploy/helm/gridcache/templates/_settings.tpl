@@ -42,6 +42,10 @@ as 'helm upgrade --reuse-values' does with the former default.
 */}}
 {{- define "gridcache.copiesPerKey" -}}
 {{- $count := .Values.copiesPerKey | default .Values.replicaCount | default 3 | int -}}
+{{- $setting := get (.Values.settings | default dict) "replica_count" | int -}}
+{{- if and .Values.copiesPerKey $setting (ne $setting $count) -}}
+{{- fail (printf "copiesPerKey is %d, but settings.replica_count is %d; remove settings.replica_count" $count $setting) -}}
+{{- end -}}
 {{- with .Values.replicaCount | int -}}
 {{- if ne . $count -}}
 {{- fail (printf "copiesPerKey is %d, but its former name replicaCount is %d; remove replicaCount" $count .) -}}
