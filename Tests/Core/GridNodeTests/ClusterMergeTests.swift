@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridIdentity
 import GridLink
+import GridMembership
 import Testing
 
 @testable import GridNode
@@ -56,6 +57,29 @@ struct ClusterMergeTests {
         cluster.wire.advance(by: .seconds(2))
 
         #expect(cluster.replicas[2].slots.hasCaughtUp() == true)
+    }
+
+    @Test("A late node places the slots without waiting for the death of a silent member")
+    func silentMember() {
+        let epochs = [Self.start, Self.start, Self.start, Self.start + 20_000]
+        let cluster = NodeCluster(4, identities: (0...3).map { identity($0, epoch: epochs[$0]) }) {
+            $0.membership.suspicionTimeout = .seconds(60)
+        }
+        for number in 0...2 { cluster.start(number) }
+        cluster.wire.advance(by: .seconds(20))
+        cluster.wire.stations[3].unreachable = [0, 1, 2]
+        cluster.start(3)
+        cluster.wire.stations[2].unheard = [0, 1, 3]
+        for number in [0, 1, 3] { cluster.wire.stations[number].unheard = [2] }
+        cluster.wire.advance(by: .seconds(10))
+
+        cluster.wire.stations[3].unreachable = []
+        for _ in 0..<1_000 where cluster.members(3).count == 1 { cluster.wire.advance(by: .milliseconds(10)) }
+        cluster.wire.advance(by: .milliseconds(60))
+
+        let expectsDeaths = cluster.wire.stations[3].machine.membership.expectsDeaths(at: cluster.wire.now)
+        #expect(expectsDeaths)
+        #expect(cluster.memberNames(3).count == 4)
     }
 
     @Test("The first node stays synced when the seed that it waits for starts")
