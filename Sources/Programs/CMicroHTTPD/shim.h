@@ -14,8 +14,10 @@ static inline struct MHD_Daemon *cgrid_http_start(
     size_t connection_byte_count, void *(*begin)(void *, const char *, struct MHD_Connection *),
     MHD_AccessHandlerCallback receive, MHD_RequestCompletedCallback complete,
     MHD_NotifyConnectionCallback notify, void *context) {
+    // From version 1.0 on, MHD_USE_AUTO chooses select(), which refuses descriptors from 1,024 on.
+    const unsigned int polling = MHD_is_feature_supported(MHD_FEATURE_EPOLL) == MHD_YES ? MHD_USE_EPOLL : MHD_USE_AUTO;
     return MHD_start_daemon(
-        MHD_USE_AUTO | MHD_USE_SUSPEND_RESUME | MHD_USE_NO_LISTEN_SOCKET, 0, 0, 0, receive, context,
+        polling | MHD_USE_SUSPEND_RESUME | MHD_USE_NO_LISTEN_SOCKET, 0, 0, 0, receive, context,
         MHD_OPTION_CONNECTION_LIMIT, connection_count,
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, connection_byte_count,
         MHD_OPTION_URI_LOG_CALLBACK, begin, context,

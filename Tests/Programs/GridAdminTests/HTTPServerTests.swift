@@ -1,3 +1,4 @@
+import Glibc
 import GridCollections
 import GridDeterminism
 import GridIdentity
@@ -39,6 +40,20 @@ struct HTTPServerTests {
             #expect(try await client.response().contains("GET /a%2Fb 0"))
             try client.send("PUT /e HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\n12345")
             #expect(try await client.response().contains("PUT /e 5"))
+        }
+    }
+
+    @Test("A process with more descriptors than select() can watch still serves")
+    func manyDescriptors() async throws {
+        try #require(DescriptorLimit.raise(to: 4_096).current >= 4_096)
+        let held = (0..<FD_SETSIZE).map { _ in dup(STDERR_FILENO) }
+        defer { for descriptor in held { close(descriptor) } }
+
+        try await serve { server in
+            let client = try SocketClient(connectedTo: server.boundAddress)
+
+            try client.send("GET /a HTTP/1.1\r\nHost: x\r\n\r\n")
+            #expect(try await client.response().contains("GET /a 0"))
         }
     }
 
