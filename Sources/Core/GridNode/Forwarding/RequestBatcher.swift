@@ -195,7 +195,7 @@ struct RequestBatcher: ~Copyable {
         let isAtAnotherOwner =
             ownership.proximity.spansZones
             ? writes.requirement(ofKey: key, fingerprint, at: replica, wall) != .nothing
-            : !request.isUpdate && writes.exactVersion(ofKey: key, at: replica, wall) != nil
+            : !request.isUpdate && writes.exactVersion(ofKey: key, fingerprint, at: replica, wall) != nil
         return isAtAnotherOwner || ownership.outboxes[Int(primary)]?.isSending([UInt8](copying: key)) == true
     }
 

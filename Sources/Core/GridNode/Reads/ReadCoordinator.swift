@@ -42,8 +42,9 @@ struct ReadCoordinator: ~Copyable {
         /// Makes the read see what this node has written: a majority or a floor alone may miss it.
         mutating func includeOwnWrites(at replica: Replica, _ wall: WallTime) {
             let (key, writes) = (key, replica.recentWrites)
-            ownWrite = writes.exactVersion(ofKey: key.span, at: replica, wall)
-            switch writes.requirement(ofKey: key.span, replica.fingerprint(of: key.span), at: replica, wall) {
+            let fingerprint = replica.fingerprint(of: key.span)
+            ownWrite = writes.exactVersion(ofKey: key.span, fingerprint, at: replica, wall)
+            switch writes.requirement(ofKey: key.span, fingerprint, at: replica, wall) {
             case .nothing: break
             case .atLeast(let version): followsOwnWrite = version != ownWrite
             case .primary: followsOwnWrite = true

@@ -67,9 +67,11 @@ final class RecentWrites: Sendable {
     }
 
     /// The version of a recent write, if it was noted by key and has not been flushed.
-    func exactVersion(ofKey key: Span<UInt8>, at replica: Replica, _ wall: WallTime) -> Version? {
+    func exactVersion(
+        ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint? = nil, at replica: Replica, _ wall: WallTime
+    ) -> Version? {
         guard keys.byteCount > 0 else { return nil }
-        let version = keys.version(for: replica.fingerprint(of: key).hash)
+        let version = keys.version(for: (fingerprint ?? replica.fingerprint(of: key)).hash)
         return !version.standsForLoss && isFloor(version, ofKey: key, at: replica, wall) ? version : nil
     }
 
