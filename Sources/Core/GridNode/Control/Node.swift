@@ -217,7 +217,7 @@ package struct Node: ~Copyable, LinkOwner {
         guard departure == nil else { return }
         replica.slots.advance(by: .beginLeaving)
         departure = Departure(at: now.instant, timeout: timeout, limit: limit, isRestart: isRestart)
-        if isRestart { placer.noteRestart(of: id, in: &membership) }
+        if isRestart { membership.noteRestart(of: id) }
         continueDeparture(at: now, into: &effects)
     }
 
@@ -390,7 +390,7 @@ package struct Node: ~Copyable, LinkOwner {
         case MessageKind.departure:
             handoff.keepStrays(until: now.instant + Departure.noticeInterval * 6)
             guard let leaver = links.peer(of: link) else { return }
-            if reader.remainingByteCount > 0 { placer.noteRestart(of: leaver, in: &membership) }
+            if reader.remainingByteCount > 0 { membership.noteRestart(of: leaver) }
             if placer.noteDeparture(of: leaver), isHandingOff { place(at: now, into: &effects) }
         case MessageKind.handoffQuestion:
             let placement = try reader.readUInt64()

@@ -28,8 +28,6 @@ struct Placer: Sendable {
     private var nextOutboxNumber: UInt32 = 0
     /// The members that have given notice of leaving; a node that leaves too hands no slots to them.
     private var leavers: [NodeID] = []
-    /// Those of them that restart, and so leave without a handoff; this node can be one.
-    private var restarters: [NodeID] = []
     /// Whether a seed had not answered when the slots were placed.
     private var missedSeeds = false
     /// Owners that died or left, and since when.
@@ -89,7 +87,11 @@ struct Placer: Sendable {
         missedSeeds = !membership.unansweredSeeds.isEmpty
         // After a merge the node knows as little of the slots' former owners as one that joins.
         let former = merge == nil ? old.table : .empty
-        let crashCount = old.crashCount + crashedCount(from: old, to: table)
+        // The placed members that leave without a handoff; this node can be one.
+        let restarters = members.filter {
+            $0.capabilities.contains(.leavesForRestart) && old.table.index(of: $0.id) != nil
+        }.map(\.id)
+        let crashCount = old.crashCount + crashedCount(from: old, to: table, restarters: restarters)
         func ownership(keeping kept: Ownership?) -> Ownership {
             Ownership(
                 table: table, localIndex: localIndex, addresses: live.map(\.address), outboxes: boxes,
@@ -101,8 +103,7 @@ struct Placer: Sendable {
         }
         var new = ownership(keeping: nil)
         if new.hasSameHosts(as: old) { new = ownership(keeping: old) }
-        restart = restart(from: old, to: new, isLeaving: isLeaving)
-        restarters.removeAll { table.index(of: $0) == nil }
+        restart = restart(of: restarters, from: old, to: new, isLeaving: isLeaving)
         for index in live.indices {
             guard let roundTrip = membership.roundTrip(to: live[index].id) else { continue }
             new.proximity.note(roundTrip: roundTrip, to: UInt16(index))
@@ -125,14 +126,6 @@ struct Placer: Sendable {
         }
         leavers.append(member)
         return true
-    }
-
-    /// A member that leaves will return at once under its name.
-    mutating func noteRestart(of member: NodeID, in membership: inout Membership) {
-        membership.noteRestart(of: member)
-        if !restarters.contains(member), replica.ownership.table.index(of: member) != nil {
-            restarters.append(member)
-        }
     }
 
     /// Remembers when an owner died or left; if it returns, that becomes the `lostAt` of its outbox.
@@ -169,7 +162,9 @@ struct Placer: Sendable {
             latest: replica.clock.latest.wall)
     }
 
-    private func restart(from old: Ownership, to new: Ownership, isLeaving: Bool) -> Restart? {
+    private func restart(of restarters: [NodeID], from old: Ownership, to new: Ownership, isLeaving: Bool)
+        -> Restart?
+    {
         guard restarters.count == 1, leavers.isEmpty else { return nil }
         let (before, after) = (old.nodes(old.hosts), new.nodes(new.hosts))
         guard isLeaving else { return before.filter { $0 != restarters[0] } == after ? .ofPeer : nil }
@@ -179,7 +174,7 @@ struct Placer: Sendable {
     }
 
     /// How many owners have gone without a graceful leave; a restart counts too, because it costs the same copies.
-    private func crashedCount(from old: Ownership, to table: PlacementTable) -> Int {
+    private func crashedCount(from old: Ownership, to table: PlacementTable, restarters: [NodeID]) -> Int {
         old.hosts.count { index in
             let member = old.table.members[Int(index)].id
             return index != old.localIndex && table.index(of: member) == nil
