@@ -95,6 +95,11 @@ package protocol NodeHost: AnyObject, Sendable {
 }
 
 extension NodeHost {
+    /// Why the node is not ready, as far as it can tell without asking the others; `nil` if it is ready.
+    package var obstacleToReadiness: String? {
+        ReadinessRules.obstacle(in: overview, of: replica, at: identity.address)
+    }
+
     /// Runs a cluster query that nobody withdraws; `completion` is called exactly once.
     package func perform(
         _ clusterQuery: ClusterQuery,

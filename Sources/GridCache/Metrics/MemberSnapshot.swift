@@ -1,5 +1,3 @@
-internal import GridDriver
-internal import GridLink
 package import GridSnapshot
 
 /// What the metrics of a member are read from, as of one moment.
@@ -11,9 +9,7 @@ package struct MemberSnapshot: Sendable {
     package var snapshots: SnapshotStatistics
 
     package init(of cache: GridCache) {
-        let host = cache.host
-        isReady =
-            ReadinessRules.obstacle(in: host.overview, of: host.replica, at: host.identity.address) == nil
+        isReady = cache.host.obstacleToReadiness == nil
         members = cache.members
         replicas = ReplicaCensus(of: cache)
         self.cache = cache.statistics

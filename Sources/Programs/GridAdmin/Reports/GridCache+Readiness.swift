@@ -15,17 +15,15 @@ extension GridCache {
             if let restore = snapshots.service?.statistics, restore.isRestoring, let id = restore.restoredID {
                 return "the node is restoring snapshot \(id): \(restore.restorePercentage) %"
             }
+            guard host.obstacleToReadiness != nil else { return nil }
             let overview = host.overview
-            var obstacle: String? {
-                ReadinessRules.obstacle(in: overview, of: replica, at: host.identity.address)
-            }
             // While this node is still discovering members, the known ones cannot answer for those in another zone.
-            if obstacle != nil, overview.hasJoined, !overview.isFindingMembers,
+            if overview.hasJoined, !overview.isFindingMembers,
                 ReadinessRules.isNewCluster(await syncStatuses?.map(\.syncStatus))
             {
                 replica.slots.skipCatchUp()
             }
-            return obstacle
+            return host.obstacleToReadiness
         }
     }
 }
