@@ -47,9 +47,7 @@ def _before_confirmation(subscriber: RESPClient, channel: str) -> int:
 
 
 def _sum_of(field: str, stage: Stage, cluster: Cluster) -> int:
-    reports = [stage.client(node).call("INFO") for node in cluster.nodes]
-    lines = [line for report in reports if isinstance(report, bytes) for line in report.decode().split()]
-    return sum(int(line.split(":")[1]) for line in lines if line.startswith(f"{field}:"))
+    return sum(int(stage.client(node).info()[field]) for node in cluster.nodes)
 
 
 def message_order(stage: Stage) -> None:

@@ -2,7 +2,6 @@
 
 import itertools
 import random
-import re
 import signal
 import threading
 import time
@@ -82,7 +81,7 @@ def pipeline_with_paused_primary(stage: Stage) -> None:
 
 
 def _sent_messages(client: RESPClient) -> int:
-    return int(re.findall(r"sent_messages:(\d+)", str(client.call("INFO", "everything")))[0])
+    return int(client.info()["sent_messages"])
 
 
 def pipeline_beside_broadcast_client(stage: Stage) -> None:
