@@ -1,7 +1,6 @@
 """Cases in which a node could call itself ready, safe to stop or fully replicated too early."""
 
 import json
-import signal
 import socket
 import tempfile
 from collections.abc import Sequence
@@ -74,25 +73,23 @@ def _merge(
     wait_for("a cluster of its own", lambda: "node.alone" in late.log)
     client = stage.client(late)
 
-    def claims_readiness() -> bool:
-        is_announced = supervisor is not None and supervisor.has_heard("READY=1")
-        is_reported = late.metrics()["ready"] == 1 or client.info()["ready"] == "1"
-        return is_announced or is_reported or late.is_ready()
+    def signals() -> list[bool]:
+        announced = [supervisor.has_heard("READY=1")] if supervisor else []
+        return [*announced, late.metrics()["ready"] == 1, client.info()["ready"] == "1", late.is_ready()]
 
     owned = late.metrics()["owned_slots"]
     network.heal()
     wait_for("the merge", lambda: late.metrics()["owned_slots"] < owned)
     is_safe = _is_safe_to_stop(cluster.nodes[0])
-    is_ready, found = claims_readiness(), client.count_present(keys[::20])
+    is_ready, found = any(signals()), client.count_present(keys[::20])
     figure = f"{late.name} at the merge: ready {is_ready}, another safe to stop {is_safe}, {found} keys found"
     stage.report(figure, holds=not is_ready and not is_safe and found == len(keys[::20]))
-    wait_for(f"{late.name} to be ready", claims_readiness)
+    wait_for(f"{late.name} to be ready", lambda: any(signals()))
     held = late.metrics()["entries"]
     cluster.nodes = [*cluster.nodes, late]
     cluster.settle()
     expected = late.metrics()["entries"]
-    if supervisor:
-        wait_for("the notice to systemd", lambda: supervisor.has_heard("READY=1"))
+    wait_for("every signal to say so", lambda: all(signals()))
     stage.report(f"{late.name} is ready with {held:.0f} of {expected:.0f} keys", holds=held == expected)
 
 
@@ -151,8 +148,7 @@ def unfinished_restart(stage: Stage) -> None:
         first, restarting = cluster.nodes[0], cluster.nodes[2]
         wait_for("a safe stop", lambda: all(map(_is_safe_to_stop, cluster.nodes)))
         cluster.nodes = cluster.nodes[:2]
-        restarting.is_leaving = True
-        restarting.process.send_signal(signal.SIGUSR2)
+        restarting.begin_leave(for_restart=True)
         restarting.finish_leave()
         wait_for("both to count the missing replica", lambda: cluster.total("missing_replicas") == 2)
         cluster.leave(second := cluster.nodes[1])

@@ -25,6 +25,10 @@ def version(binaries: Path) -> str:
     return subprocess.run(command, capture_output=True, text=True, check=True).stdout.split()[-1]
 
 
+def is_at_least(binaries: Path, major: int, minor: int) -> bool:
+    return [int(part) for part in version(binaries).split(".")] >= [major, minor]
+
+
 def build(commit: str) -> Path:
     """Builds a release below .build, unless that was done before; returns the folder of its binaries."""
     sources = REPOSITORY / ".build" / f"baseline-{commit}"

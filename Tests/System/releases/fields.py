@@ -5,7 +5,6 @@ import time
 from contextlib import closing
 from pathlib import Path
 
-from Tests.System.releases import baseline
 from Tests.System.rig.node import Node
 from Tests.System.rig.resp import ErrorReply, Reply
 from Tests.System.snapshots.site import Site
@@ -13,10 +12,6 @@ from Tests.System.snapshots.site import Site
 # The field counts of the hashes; small and large ones are stored differently.
 SIZES = (3, 300) * 20
 BRIEF_MILLISECONDS = 1500
-
-
-def are_known_to(binaries: Path) -> bool:
-    return [int(part) for part in baseline.version(binaries).split(".")] >= [0, 4]
 
 
 class ExpiringFields:

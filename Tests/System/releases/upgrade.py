@@ -3,7 +3,8 @@
 Values, expiries and deletions must stay, flushes included; no link may be closed as damaged; and once all
 nodes are upgraded, changes through different nodes must be ordered. The cluster is then rolled back in the
 same way, except to 0.1.0, whose writes time out while a newer member leaves. From 0.4.0 on, hashes with
-TTLs of fields must stay too, also through a snapshot of that release.
+TTLs of fields must stay too, also through a snapshot of that release, and an upgraded node must count the
+missing replica while an older one restarts without a handoff.
 """
 
 import argparse
@@ -17,7 +18,7 @@ from Tests.System.releases import baseline, fields
 from Tests.System.releases.ledger import NO_EXPIRY, Ledger, Record, count_differences
 from Tests.System.rig import program
 from Tests.System.rig.cluster import Cluster
-from Tests.System.rig.node import Node
+from Tests.System.rig.node import Node, wait_for
 
 NODE_COUNT = 3
 # Each of these databases is flushed once.
@@ -62,6 +63,17 @@ class Upgrade:
             load.result()
         if self._fields:
             self._fields.renew_brief_fields(successor)
+        return successor
+
+    def restart(self, node: Node, binaries: Path, witness: Node) -> Node:
+        """Restarts a node without a handoff; the witness must count its replica as missing meanwhile."""
+        node.begin_leave(for_restart=True)
+        node.finish_leave()
+        self._cluster.nodes = [other for other in self._cluster.nodes if other is not node]
+        wait_for("the missing replica to be counted", lambda: witness.metrics()["missing_replicas"] == 1)
+        successor = self._cluster.join(node.name, binaries, node.address)
+        self._cluster.settle()
+        wait_for("no missing replica", lambda: witness.metrics()["missing_replicas"] == 0)
         return successor
 
     def flush(self, database: int, node: Node) -> None:
@@ -117,13 +129,17 @@ def upgrade_from(old_binaries: Path, options: argparse.Namespace) -> list[str]:
         first, second, third = cluster.nodes
         upgrade = Upgrade(cluster, options.seed)
         upgrade.load(options.operations)
-        if fields.are_known_to(old_binaries):
+        if baseline.is_at_least(old_binaries, 0, 4):
             upgrade.load_fields()
             upgrade.findings += fields.restore_snapshot(old_binaries, options.binaries)
         upgrade.verify("before")
 
-        upgrade.flush(1, upgrade.replace(first, options.binaries))
+        first = upgrade.replace(first, options.binaries)
+        upgrade.flush(1, first)
         upgrade.verify("one node upgraded, flushed through it")
+        if baseline.is_at_least(old_binaries, 0, 4):
+            second = upgrade.restart(second, old_binaries, witness=first)
+            upgrade.verify("an old node restarted")
 
         upgrade.replace(second, options.binaries)
         upgrade.flush(2, third)
@@ -136,7 +152,7 @@ def upgrade_from(old_binaries: Path, options: argparse.Namespace) -> list[str]:
         upgrade.delete_after_set()
         upgrade.verify("DEL after SET through another node")
 
-        for node in list(cluster.nodes) if baseline.version(old_binaries) != "0.1.0" else []:
+        for node in list(cluster.nodes) if baseline.is_at_least(old_binaries, 0, 2) else []:
             upgrade.replace(node, old_binaries)
             upgrade.verify(f"{node.name} rolled back")
 

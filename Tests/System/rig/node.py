@@ -2,6 +2,7 @@
 
 import http.client
 import re
+import signal
 import subprocess
 import time
 from collections.abc import Callable, Sequence
@@ -114,9 +115,9 @@ class Node:
         self.begin_leave()
         self.finish_leave()
 
-    def begin_leave(self) -> None:
+    def begin_leave(self, *, for_restart: bool = False) -> None:
         self.is_leaving = True
-        self.process.terminate()
+        self.process.send_signal(signal.SIGUSR2 if for_restart else signal.SIGTERM)
 
     def finish_leave(self) -> None:
         wait_for(f"the end of {self.name}", lambda: self.process.poll() is not None)
