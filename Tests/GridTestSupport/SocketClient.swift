@@ -159,7 +159,9 @@ package final class SocketClient: Sendable {
 
     private func receiveMore(flags: Int32 = 0) -> Arrival {
         var chunk = [UInt8](repeating: 0, count: 65_536)
-        let count = recv(descriptor, &chunk, chunk.count, flags)
+        var count: Int
+        // A receive with a timeout is not restarted after a signal, such as the SIGCHLD of another test's process.
+        repeat { count = recv(descriptor, &chunk, chunk.count, flags) } while count < 0 && errno == EINTR
         guard count > 0 else { return count == 0 ? .end : .failure(code: errno) }
         unread.withLock { $0 += chunk[..<count] }
         return .bytes

@@ -44,6 +44,7 @@ struct ClientSocket: ~Copyable {
             let count = unsafe bytes.withUnsafeBytes { bytes in
                 unsafe write(descriptor, bytes.baseAddress?.advanced(by: sentCount), bytes.count - sentCount)
             }
+            if Self.wasInterrupted(count) { continue }
             guard count > 0 else { throw Self.brokenConnection }
             sentCount += count
         }
@@ -51,11 +52,17 @@ struct ClientSocket: ~Copyable {
 
     /// Waits for bytes, and returns how many came, at most as many as fit into `buffer`.
     func receive(into buffer: inout [UInt8]) throws(CommandProblem) -> Int {
-        // The buffer outlives the call.
-        let count = unsafe buffer.withUnsafeMutableBytes { unsafe read(descriptor, $0.baseAddress, $0.count) }
+        var count: Int
+        repeat {
+            // The buffer outlives the call.
+            count = unsafe buffer.withUnsafeMutableBytes { unsafe read(descriptor, $0.baseAddress, $0.count) }
+        } while Self.wasInterrupted(count)
         guard count > 0 else { throw Self.brokenConnection }
         return count
     }
+
+    /// A call with a timeout is not restarted after a signal, such as the SIGCHLD of a server that has ended.
+    private static func wasInterrupted(_ result: Int) -> Bool { result < 0 && errno == EINTR }
 
     /// Binds a free port, which the kernel assigns to no other socket until the caller closes the descriptor.
     ///
