@@ -355,3 +355,6 @@ runs:
   - scenario: Simulator/regressions/random-850346.json
     seed: 850346
     cause: with zones, a read waited for a write of its node that a flush had removed
+  - scenario: Simulator/regressions/overload-79.json
+    seed: 79
+    cause: a primary kept an expired attempt of a write while it waited for a silent member, which left no time for the retry

@@ -82,6 +82,30 @@ struct TakeoverTests {
     }
 
     @Test(
+        "A former primary that stays silent fails no write of an entry node whose messages are slow",
+        arguments: [5, 15, 30, 50, 70], [false, true])
+    func lostFormerPrimaryOnSlowLink(oneWayMilliseconds: Int, isBlind: Bool) {
+        let (entry, primary) = (1, 3)
+        cluster.wire.advance(by: .seconds(1))
+        for number in 1..<3 { cluster.place(number, on: 4) }
+        cluster.wait(for: setting(key, to: "2"), at: entry)
+        cluster.wire.stations[0].isDeaf = true
+        (cluster.wire.stations[entry].unheard, cluster.wire.stations[primary].unheard) = ([primary], [entry])
+
+        let operation = cluster.begin(isBlind ? setting(key, to: "3") : incrementing(key), at: entry)
+        for hop in 0...1_000 / oneWayMilliseconds {
+            let (receiver, sender) = hop % 2 == 0 ? (primary, entry) : (entry, primary)
+            cluster.wire.advance(by: .milliseconds(oneWayMilliseconds))
+            cluster.wire.stations[receiver].unheard = []
+            cluster.wire.undeafen(receiver)
+            cluster.wire.stations[receiver].unheard = [sender]
+        }
+
+        #expect(cluster.answer(to: operation, at: entry) == applied)
+        #expect(cluster.held(key, at: primary) == "3")
+    }
+
+    @Test(
         "A primary that another thread deposes in the middle of a request does not stand in for the new one")
     func deposedMeanwhile() async {
         for number in 0..<3 { cluster.place(number, on: 4) }

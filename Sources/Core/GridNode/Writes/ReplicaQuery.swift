@@ -293,6 +293,11 @@ struct ReplicaQuery: ~Copyable {
         poll.round = round
         polls[key] = poll
         guard !poll.round.isOver else { return conclude(key, over: &rpc, at: now) }
+        guard !isWaitingInVain(poll, over: rpc, at: now) else {
+            poll.round.giveUp(over: &rpc)
+            polls.remove(key)
+            return .retry(poll.forwarded, after: .again)
+        }
         let delay = poll.round.hasUnasked ? Self.pause : configuration.probeDelay / 2
         timetable.add(key, at: min(now.instant + delay, poll.forwarded.endsAt))
         return nil
@@ -308,6 +313,18 @@ struct ReplicaQuery: ~Copyable {
             now + configuration.longestRoundTrip * 2 < poll.forwarded.endsAt
         else { return .zero }
         return configuration.writeTimeout / 10 * 7
+    }
+
+    /// Whether the query waits for a silent respondent on behalf of a write whose deadline has passed.
+    ///
+    /// Such a write is refused at once, so that the sender's next attempt is here when the wait ends; afterwards there would be little
+    /// time for a retry. A query that waits only for busy respondents goes on, because its result may spare the next attempt a query.
+    private func isWaitingInVain(_ poll: Poll, over rpc: borrowing PeerRPC, at now: Moment) -> Bool {
+        poll.forwarded.operation.isUpdate
+            && poll.round.waitingNodes.contains {
+                rpc.isSilent(poll.round.ownership.addresses[Int($0)], at: now)
+            }
+            && replica.clock.stamp(at: now.wall) > poll.forwarded.options.deadline
     }
 
     // MARK: Concluding
