@@ -94,6 +94,29 @@ struct RestartTests {
         #expect(handedOff(to: [1], at: 130) == shared)
     }
 
+    @Test("A member that hears of the restart only by gossip waits too", arguments: [true, false])
+    func gossiped(isRestart: Bool) throws {
+        let cluster = NodeCluster(4)
+        cluster.startAll()
+        cluster.drainOutboxes()
+        cluster.wire.stations[0].unheard = [3]
+
+        cluster.wire.run(3) { $0.leave(handingOffFor: .seconds(1), isRestart: isRestart, at: $1, into: &$2) }
+        cluster.wire.advance(by: .seconds(3))
+
+        #expect(cluster.memberNames(0) == ["node-0", "node-1", "node-2"])
+        let outbox = try #require(cluster.replicas[0].ownership.outbox(of: identity(1).node))
+        func isHandingOff(after wait: Duration) -> Bool {
+            while let batch = outbox.beginComparison(at: cluster.wire.now + wait) {
+                outbox.finishComparison(ofEmpty: batch.slots, isHandoff: false)
+                if batch.reason == .handoff { return true }
+            }
+            return false
+        }
+        #expect(isHandingOff(after: .seconds(10)) == !isRestart)
+        if isRestart { #expect(isHandingOff(after: .seconds(30))) }
+    }
+
     @Test("They stop waiting when another member fails")
     mutating func secondFailure() {
         place([0, 1, 2, 3], at: 0)
