@@ -171,15 +171,4 @@ struct SingleMemberTests {
         #expect(cache.statistics.entryCount == 1_600)
         await cache.shutdown()
     }
-
-    @Test("Members are equal if all that a user can see of them is")
-    func memberEquality() {
-        func member(_ state: GridCache.Member.State, isRestarting: Bool) -> GridCache.Member {
-            GridCache.Member(
-                name: "a", address: "127.0.0.1:7946", zone: "", weight: 1, state: state, isOnTrial: false,
-                isRestarting: isRestarting)
-        }
-        #expect(Set([member(.left, isRestarting: true), member(.left, isRestarting: false)]).count == 1)
-        #expect(member(.left, isRestarting: false) != member(.dead, isRestarting: false))
-    }
 }

@@ -30,20 +30,6 @@ extension GridCache {
         public let state: State
         /// Whether it is in crash-loop quarantine and owns no slots until it has been stable for a while.
         public let isOnTrial: Bool
-        /// Whether it has left for a restart, and so without a handoff.
-        let isRestarting: Bool
-
-        /// Whether all public properties are equal.
-        public static func == (left: Member, right: Member) -> Bool {
-            (left.name, left.address, left.zone, left.weight, left.state, left.isOnTrial)
-                == (right.name, right.address, right.zone, right.weight, right.state, right.isOnTrial)
-        }
-
-        /// Hashes the name and the state.
-        public func hash(into hasher: inout Hasher) {
-            hasher.combine(name)
-            hasher.combine(state)
-        }
     }
 
     /// All known members including this one, sorted by name; dead and departed members are forgotten
@@ -65,6 +51,5 @@ extension GridCache.Member {
             case .left: .left
             }
         isOnTrial = member.isOnTrial
-        isRestarting = member.isRestarting
     }
 }

@@ -1,6 +1,7 @@
 internal import GridDriver
 internal import GridIdentity
 internal import GridLink
+package import GridMembership
 internal import GridNode
 internal import GridPlacement
 
@@ -9,28 +10,28 @@ package struct ReplicaCensus: Sendable {
     /// The setting `replica_count`.
     package let wantedCount: Int
     /// The live members that own slots.
-    package let owners: [GridCache.Member]
+    package let owners: [Member]
     /// The members that would own slots if they had not failed or recently left.
-    package let absentees: [GridCache.Member]
+    package let absentees: [Member]
 
     /// `latestLeavers`: those that left with a handoff, but will probably return.
     package init(
-        of members: [GridCache.Member], wantedCount: Int, latestLeavers: Set<String> = [],
+        of members: [Member], wantedCount: Int, latestLeavers: Set<String> = [],
         quarantinedOwnSlots: Bool = false
     ) {
         let hosts = members.filter {
-            $0.weight > 0 && ($0.state != .left || $0.isRestarting || latestLeavers.contains($0.name))
+            !$0.wantsNoSlots && ($0.state != .left || $0.isRestarting || latestLeavers.contains($0.id.name))
         }
-        func ownsSlots(_ member: GridCache.Member) -> Bool {
-            [.alive, .suspected].contains(member.state) && (!member.isOnTrial || quarantinedOwnSlots)
+        func ownsSlots(_ member: Member) -> Bool {
+            member.state.isLive && (!member.isOnTrial || quarantinedOwnSlots)
         }
         self.wantedCount = wantedCount
         (owners, absentees) = (hosts.filter(ownsSlots), hosts.filter { !ownsSlots($0) })
     }
 
     package init(of cache: GridCache) {
-        let members = cache.members
-        let quarantined = Set(members.lazy.filter(\.isOnTrial).map(\.name))
+        let members = cache.host.overview.members
+        let quarantined = Set(members.lazy.filter(\.isOnTrial).map(\.id.name))
         self.init(
             of: members, wantedCount: Int(cache.host.identity.settings.replicaCount),
             quarantinedOwnSlots: cache.replica.ownership.table.members.contains {
@@ -48,8 +49,8 @@ package struct ReplicaCensus: Sendable {
     package var shortage: String? {
         guard missingCount > 0 else { return nil }
         let reasons = absentees.map {
-            let fate = $0.state == .dead ? "has failed" : $0.state == .left ? "has left" : "is quarantined"
-            return "'\($0.name)' \(fate)"
+            let fate = $0.state.isDead ? "has failed" : $0.state == .left ? "has left" : "is quarantined"
+            return "'\($0.id.name)' \(fate)"
         }
         return "\(count) of \(wantedCount) replicas, because " + reasons.joined(separator: ", ")
     }

@@ -66,10 +66,11 @@ struct SafetyReportTests {
     }
 
     @Test("Each reason is named with the member that it comes from")
-    func reasons() throws {
+    func reasons() async throws {
         let cluster = try TestCluster(memberCount: 3, seed: 1)
         cluster.advance(by: .seconds(30))
         let members = cluster[0].cache.members
+        let known = await SafetyReport(of: cluster[0].cache).members
         func syncStatus(_ index: Int, _ change: (inout SyncStatus) -> Void = { _ in }) -> MemberSyncStatus {
             var syncStatus = SyncStatus(placement: 7, ownedSlotCount: 9, syncedSlotCount: 9)
             change(&syncStatus)
@@ -77,7 +78,7 @@ struct SafetyReportTests {
         }
         func obstacles(_ syncStatuses: [MemberSyncStatus]?) -> [String] {
             SafetyReport(
-                nodeName: members[0].name, members: members, syncStatuses: syncStatuses, replicaCount: 3
+                nodeName: members[0].name, members: known, syncStatuses: syncStatuses, replicaCount: 3
             )
             .obstacles
         }

@@ -3,6 +3,7 @@ import GridDocument
 import GridDriver
 import GridIdentity
 import GridLink
+import GridMembership
 import GridReplication
 
 /// The response of `/v1/safe-to-stop`: whether the node can be stopped gracefully without any key losing replicas.
@@ -12,7 +13,7 @@ import GridReplication
 struct SafetyReport {
     /// The node that is to be stopped.
     let nodeName: String
-    let members: [GridCache.Member]
+    let members: [Member]
     /// What each owner says; `nil` when one of them does not answer.
     let syncStatuses: [MemberSyncStatus]?
     /// How many copies each key is to have.
@@ -36,7 +37,7 @@ struct SafetyReport {
     /// The replicas without the node.
     private var remaining: ReplicaCensus {
         ReplicaCensus(
-            of: members.filter { $0.name != nodeName }, wantedCount: replicaCount,
+            of: members.filter { $0.id.name != nodeName }, wantedCount: replicaCount,
             latestLeavers: latestLeavers)
     }
 
@@ -45,8 +46,8 @@ struct SafetyReport {
         let remaining = remaining
         guard remaining.count > 0 else { return ["this is the only member: its entries would be lost"] }
         let shortage = remaining.shortage.map { ["each key would have \($0)"] } ?? []
-        let suspected = remaining.owners.filter { $0.state == .suspected }
-            .map { "'\($0.name)' is suspected of having failed" }
+        let suspected = remaining.owners.filter { $0.state == .suspect }
+            .map { "'\($0.id.name)' is suspected of having failed" }
         guard let syncStatuses else {
             return suspected.isEmpty ? ["not all members replied; try again shortly"] : suspected
         }
@@ -81,7 +82,8 @@ struct SafetyReport {
 extension SafetyReport {
     init(of cache: GridCache, latestLeavers: Set<String> = []) async {
         self.init(
-            nodeName: cache.memberName, members: cache.members, syncStatuses: await cache.syncStatuses,
+            nodeName: cache.memberName, members: cache.host.overview.members,
+            syncStatuses: await cache.syncStatuses,
             replicaCount: Int(cache.host.identity.settings.replicaCount), latestLeavers: latestLeavers)
     }
 }
