@@ -96,7 +96,7 @@ package protocol NodeHost: AnyObject, Sendable {
 
 extension NodeHost {
     /// Why the node is not ready, as far as it can tell without asking the others; `nil` if it is ready.
-    package var obstacleToReadiness: String? {
+    package var localObstacleToReadiness: String? {
         ReadinessRules.obstacle(in: overview, of: replica, at: identity.address)
     }
 

@@ -9,7 +9,7 @@ package struct MemberSnapshot: Sendable {
     package var snapshots: SnapshotStatistics
 
     package init(of cache: GridCache) {
-        isReady = cache.host.obstacleToReadiness == nil
+        isReady = cache.host.localObstacleToReadiness == nil
         members = cache.members
         replicas = ReplicaCensus(of: cache)
         self.cache = cache.statistics

@@ -15,7 +15,7 @@ extension GridCache {
             if let restore = snapshots.service?.statistics, restore.isRestoring, let id = restore.restoredID {
                 return "the node is restoring snapshot \(id): \(restore.restorePercentage) %"
             }
-            guard host.obstacleToReadiness != nil else { return nil }
+            guard host.localObstacleToReadiness != nil else { return nil }
             let overview = host.overview
             // While this node is still discovering members, the known ones cannot answer for those in another zone.
             if overview.hasJoined, !overview.isFindingMembers,
@@ -23,7 +23,7 @@ extension GridCache {
             {
                 replica.slots.skipCatchUp()
             }
-            return host.obstacleToReadiness
+            return host.localObstacleToReadiness
         }
     }
 }
