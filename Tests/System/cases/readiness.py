@@ -147,9 +147,7 @@ def unfinished_restart(stage: Stage) -> None:
     for returns in (True, False):
         first, restarting = cluster.nodes[0], cluster.nodes[2]
         wait_for("a safe stop", lambda: all(map(_is_safe_to_stop, cluster.nodes)))
-        cluster.nodes = cluster.nodes[:2]
-        restarting.begin_leave(for_restart=True)
-        restarting.finish_leave()
+        cluster.leave(restarting, for_restart=True)
         wait_for("both to count the missing replica", lambda: cluster.total("missing_replicas") == 2)
         cluster.leave(second := cluster.nodes[1])
         cluster.join(second.name, stage.binaries)

@@ -67,9 +67,7 @@ class Upgrade:
 
     def restart(self, node: Node, binaries: Path, witness: Node) -> Node:
         """Restarts a node without a handoff; the witness must count its replica as missing meanwhile."""
-        node.begin_leave(for_restart=True)
-        node.finish_leave()
-        self._cluster.nodes = [other for other in self._cluster.nodes if other is not node]
+        self._cluster.leave(node, for_restart=True)
         wait_for("the missing replica to be counted", lambda: witness.metrics()["missing_replicas"] == 1)
         successor = self._cluster.join(node.name, binaries, node.address)
         self._cluster.settle()

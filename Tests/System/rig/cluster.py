@@ -65,11 +65,11 @@ class Cluster:
         self.nodes = [*self.nodes, node]
         return node
 
-    def leave(self, *nodes: Node, seconds_apart: float = 0) -> None:
+    def leave(self, *nodes: Node, seconds_apart: float = 0, for_restart: bool = False) -> None:
         """Stops nodes gracefully and together; they take clients until they have ended."""
         try:
             for node in nodes:
-                node.begin_leave()
+                node.begin_leave(for_restart=for_restart)
                 time.sleep(seconds_apart)
             for node in nodes:
                 node.finish_leave()

@@ -1,26 +1,16 @@
 """Restarts with SIGUSR2: one node, two at once, and one that never returns."""
 
 import argparse
-import signal
 import time
 from contextlib import closing
 
 from Tests.System.rig.cluster import Cluster
-from Tests.System.rig.node import Node
 
 KEY_COUNT, VALUE = 200_000, b"x" * 100
 KEYS = [f"key:{number}" for number in range(KEY_COUNT)]
 ABSENCE_SECONDS = 5
 # With a handoff it is 1.33.
 MAXIMUM_GROWTH = 1.02
-
-
-def stop(cluster: Cluster, *nodes: Node) -> None:
-    cluster.nodes = [node for node in cluster.nodes if node not in nodes]
-    for node in nodes:
-        node.process.send_signal(signal.SIGUSR2)
-    for node in nodes:
-        node.finish_leave()
 
 
 def missing_keys(cluster: Cluster, when: str, keys: list[str] = KEYS) -> list[str]:
@@ -36,7 +26,7 @@ def restart_one(cluster: Cluster, options: argparse.Namespace) -> list[str]:
         return sum(other.metrics()["entries"] for other in others)
 
     before = held()
-    stop(cluster, node)
+    cluster.leave(node, for_restart=True)
     time.sleep(ABSENCE_SECONDS)
     peak = held()
     # A sample, because an interim owner keeps what is read through it.
@@ -61,13 +51,13 @@ def restart(options: argparse.Namespace) -> list[str]:
         findings = restart_one(cluster, options)
 
         pair = cluster.nodes[-2:]
-        stop(cluster, *pair)
+        cluster.leave(*pair, for_restart=True)
         for node in pair:
             cluster.join(node.name, options.binaries)
         cluster.settle()
         findings += missing_keys(cluster, "after two nodes restarted at once")
 
-        stop(cluster, cluster.nodes[-1])
+        cluster.leave(cluster.nodes[-1], for_restart=True)
         time.sleep(1)
         cluster.settle()
         cluster.kill(cluster.nodes[-1])
