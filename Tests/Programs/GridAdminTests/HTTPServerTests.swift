@@ -1,4 +1,3 @@
-import Glibc
 import GridCollections
 import GridDeterminism
 import GridIdentity
@@ -7,6 +6,12 @@ import GridTestSupport
 import Testing
 
 @testable import GridAdmin
+
+#if canImport(Glibc)
+    import Glibc
+#else
+    import Darwin
+#endif
 
 @Suite("The HTTP server", .timeLimit(.minutes(1)))
 struct HTTPServerTests {
