@@ -55,6 +55,11 @@ struct ForwardedRequest: Sendable {
         if case .peer = client { false } else { true }
     }
 
+    /// Whether a write stamped now by `clock` would miss the sender's deadline.
+    func isExpired(by clock: HybridLogicalClock, at wall: WallTime) -> Bool {
+        clock.stamp(at: wall) > options.deadline
+    }
+
     /// Sets what the user knows of the size of the answer, and with that when the request may be postponed.
     mutating func adopt(_ size: RequestSize) {
         self.size = size

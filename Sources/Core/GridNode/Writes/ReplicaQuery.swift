@@ -277,8 +277,7 @@ struct ReplicaQuery: ~Copyable {
         guard var poll = polls[key] else { return nil }
         guard now.instant < poll.forwarded.endsAt else {
             let silent = poll.round.ownership.nodes(poll.round.waitingNodes)
-            poll.round.giveUp(over: &rpc)
-            polls.remove(key)
+            abandon(key, over: &rpc)
             if case .copying(let answer) = poll.reason { return .answer(poll.forwarded, .decided(answer)) }
             return .answer(poll.forwarded, .timedOut(silent: silent))
         }
@@ -294,13 +293,17 @@ struct ReplicaQuery: ~Copyable {
         polls[key] = poll
         guard !poll.round.isOver else { return conclude(key, over: &rpc, at: now) }
         guard !isWaitingInVain(poll, over: rpc, at: now) else {
-            poll.round.giveUp(over: &rpc)
-            polls.remove(key)
+            abandon(key, over: &rpc)
             return .retry(poll.forwarded, after: .again)
         }
         let delay = poll.round.hasUnasked ? Self.pause : configuration.probeDelay / 2
         timetable.add(key, at: min(now.instant + delay, poll.forwarded.endsAt))
         return nil
+    }
+
+    private mutating func abandon(_ key: Key, over rpc: inout PeerRPC) {
+        var poll = polls.remove(key)
+        poll?.round.giveUp(over: &rpc)
     }
 
     /// How long a query waits for a silent respondent.
@@ -324,7 +327,7 @@ struct ReplicaQuery: ~Copyable {
             && poll.round.waitingNodes.contains {
                 rpc.isSilent(poll.round.ownership.addresses[Int($0)], at: now)
             }
-            && replica.clock.stamp(at: now.wall) > poll.forwarded.options.deadline
+            && poll.forwarded.isExpired(by: replica.clock, at: now.wall)
     }
 
     // MARK: Concluding

@@ -274,7 +274,7 @@ struct RequestForwarder: ~Copyable {
         case .decided, .read, .unsettled, .postponed:
             preconditionFailure("an order that has its answer is not tried again")
         case .again:
-            mayGoOn = replica.clock.stamp(at: now.wall) <= forwarded.options.deadline
+            mayGoOn = !forwarded.isExpired(by: replica.clock, at: now.wall)
         case .inDoubt:
             mayGoOn = forwarded.history.abandoned != nil
         case .notPrimary where forwarded.operation.isPlainRead:
