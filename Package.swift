@@ -407,8 +407,8 @@ let testing: [Target] = [
         "Programs", "GridAdmin",
         [
             "GridAdmin", "GridCache", "GridCacheTesting", "GridCollections", "GridDeterminism",
-            "GridDocument", "GridIdentity", "GridMonitoring", "GridNode", "GridReplication", "GridRuntime",
-            "GridTestSupport",
+            "GridDocument", "GridDriver", "GridIdentity", "GridMembership", "GridMonitoring", "GridNode",
+            "GridReplication", "GridRuntime", "GridTestSupport",
         ]),
     tests(
         "Programs", "gridcached",

@@ -51,9 +51,13 @@ struct RestartTests {
 
     /// The slots that this node would begin to hand off to these members.
     private func handedOff(to numbers: [Int], at second: Int) -> SlotSet {
+        handedOff(by: replica, to: numbers, at: moment(second).instant)
+    }
+
+    private func handedOff(by replica: Replica, to numbers: [Int], at instant: Instant) -> SlotSet {
         var slots = SlotSet()
         for outbox in numbers.compactMap({ replica.ownership.outbox(of: identity($0).node) }) {
-            while let batch = outbox.beginComparison(at: moment(second).instant) {
+            while let batch = outbox.beginComparison(at: instant) {
                 if batch.reason == .handoff { slots.formUnion(batch.slots) }
                 outbox.finishComparison(ofEmpty: batch.slots, isHandoff: false)
             }
@@ -95,7 +99,7 @@ struct RestartTests {
     }
 
     @Test("A member that hears of the restart only by gossip waits too", arguments: [true, false])
-    func gossiped(isRestart: Bool) throws {
+    func gossiped(isRestart: Bool) {
         let cluster = NodeCluster(4)
         cluster.startAll()
         cluster.drainOutboxes()
@@ -105,13 +109,8 @@ struct RestartTests {
         cluster.wire.advance(by: .seconds(3))
 
         #expect(cluster.memberNames(0) == ["node-0", "node-1", "node-2"])
-        let outbox = try #require(cluster.replicas[0].ownership.outbox(of: identity(1).node))
         func isHandingOff(after wait: Duration) -> Bool {
-            while let batch = outbox.beginComparison(at: cluster.wire.now + wait) {
-                outbox.finishComparison(ofEmpty: batch.slots, isHandoff: false)
-                if batch.reason == .handoff { return true }
-            }
-            return false
+            handedOff(by: cluster.replicas[0], to: [1], at: cluster.wire.now + wait) != SlotSet()
         }
         #expect(isHandingOff(after: .seconds(10)) == !isRestart)
         if isRestart { #expect(isHandingOff(after: .seconds(30))) }

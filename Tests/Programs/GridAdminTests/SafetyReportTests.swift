@@ -1,6 +1,8 @@
 import GridCache
 import GridCacheTesting
+import GridDriver
 import GridIdentity
+import GridMembership
 import GridReplication
 import Testing
 
@@ -66,11 +68,11 @@ struct SafetyReportTests {
     }
 
     @Test("Each reason is named with the member that it comes from")
-    func reasons() async throws {
+    func reasons() throws {
         let cluster = try TestCluster(memberCount: 3, seed: 1)
         cluster.advance(by: .seconds(30))
         let members = cluster[0].cache.members
-        let known = await SafetyReport(of: cluster[0].cache).members
+        let known = cluster[0].cache.host.overview.members
         func syncStatus(_ index: Int, _ change: (inout SyncStatus) -> Void = { _ in }) -> MemberSyncStatus {
             var syncStatus = SyncStatus(placement: 7, ownedSlotCount: 9, syncedSlotCount: 9)
             change(&syncStatus)
