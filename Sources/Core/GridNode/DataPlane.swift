@@ -313,6 +313,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
                     .transaction(transaction), concern, for: .user(id), tracedBy: trace,
                     timeout: plane.configuration.writeTimeout, at: now.instant)
                 forwarded.adopt(size)
+                forwarded.options.wantsInvalidation =
+                    plane.replica.changeWatch.isWatching && forwarded.hasSlot { !plane.replica.owns($0) }
                 try plane.writes.begin(forwarded, over: &plane.rpc, at: now)
             }
         }

@@ -70,6 +70,33 @@ struct ChangeWatchTests {
         #expect(changes { replica.removeAll(at: start) } == [.everything])
     }
 
+    @Test(
+        "A write of an unwatched key causes no invalidation, also when it is too large for a request batch",
+        arguments: [10, 500_000])
+    func unwatchedWrite(byteCount: Int) throws {
+        let cluster = PlaneCluster()
+        let (key, entry) = (cluster.key(ownedBy: [0, 1]), cluster.replicas[2])
+        let update = EntryUpdate(
+            key: key, condition: .ifAbsent, value: .store([UInt8](repeating: 1, count: byteCount)))
+        let (action, operand) = try #require(
+            CacheRequest.update(update, concern: .one).action(reading: .whole))
+        let (request, id) = (
+            KeyRequest(action, entry.fingerprint(of: key.span)), OperationID(rawValue: 1 << 40)
+        )
+        let invalidationCount = Locked(0)
+        _ = entry.changeWatch.subscribe { change in
+            if case .copiedKey = change { invalidationCount.withLock { $0 += 1 } }
+        }
+
+        cluster.wire.run(2) {
+            $0.begin(request, key: key.span, operand: operand.span, named: id, at: $1, into: &$2)
+        }
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(cluster.answer(to: .pending(id), at: 2) == applied)
+        #expect(invalidationCount.withLock { $0 } == 0)
+    }
+
     @Test("After the end of a watch nothing is told")
     func end() throws {
         let told = Atomic(false)

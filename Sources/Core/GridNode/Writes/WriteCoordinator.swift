@@ -78,11 +78,6 @@ struct WriteCoordinator: ~Copyable {
         throws(OperationFailure)
     {
         var forwarded = forwarded
-        if !forwarded.operation.isPlainRead {
-            forwarded.options.wantsInvalidation =
-                replica.changeWatch.isWatching && !forwarded.operation.isBlind
-                && forwarded.hasSlot { !replica.owns($0) }
-        }
         if forwarded.operation.labelling == .leasing || forwarded.operation.needsCollections,
             forwarded.hasSlot(where: { !replica.owns($0) })
         {
