@@ -127,6 +127,7 @@ CASES = {
         messages.messages_for_paused_node,
         messages.messages_from_leaving_node,
         notices.tracking_after_own_write,
+        notices.tracking_with_slow_replication,
         notices.events_in_transactions,
         reads_after_notices.read_after_message,
         reads_after_notices.read_after_invalidation,

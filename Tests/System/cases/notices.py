@@ -1,5 +1,7 @@
 """Cases of what clients are told about scripts and transactions: invalidations and keyspace events."""
 
+import itertools
+import time
 from collections.abc import Sequence
 from contextlib import closing
 
@@ -104,6 +106,28 @@ def tracking_after_own_write(stage: Stage) -> None:
             f"{form}: {told} of {count} overwrites told, {early} invalidations without one",
             holds=told == count and early == 0,
         )
+
+
+def tracking_with_slow_replication(stage: Stage) -> None:
+    """A NOLOOP client hears of an overwrite, although the notice of its own write arrived after its read."""
+    nodes = stage.cluster(4, ["--batch-window", "1s", "--write-timeout", "5s"]).nodes
+    # In a script or transaction, BCAST with NOLOOP relies on the ten-second limit for a key of other owners.
+    for mode, forms in (("default", FORMS), ("BCAST", ("pipeline",) * len(FORMS))):
+        held: list[tuple[_Holder, Command]] = []
+        for form in forms:
+            for node, example in itertools.product(nodes, TYPES):
+                key = f"lock:{stage.dice.randrange(10**12)}"
+                options = ["BCAST", "PREFIX", key] if mode == "BCAST" else []
+                holder = _Holder(stage, node, ["NOLOOP", *options])
+                write, read, overwrite = ((name, key, *rest) for name, *rest in example)
+                holder.send(_in_form(form, [write, read]))
+                held.append((holder, overwrite))
+            # Owners send their invalidations with the next batch, so the writes are spread over its window.
+            time.sleep(0.2)
+        time.sleep(1.5)
+        stage.client(nodes[0]).perform([overwrite for _, overwrite in held])
+        is_told = all(holder.hears_of({str(overwrite[1]).encode()}) for holder, overwrite in held)
+        stage.report(f"{mode}: {'all' if is_told else 'not all'} of {len(held)} clients told", holds=is_told)
 
 
 def events_in_transactions(stage: Stage) -> None:

@@ -41,8 +41,12 @@ final class ClientTracking {
     func end() { keys.remove(tracker) }
 
     /// Tracks the keys of a command; returns those that cannot be tracked.
+    ///
+    /// Take the pending invalidations first, because `NOLOOP` does not hide them afterwards.
     func track(_ tracked: [TrackedKey], at now: WallTime) -> [[UInt8]] {
-        tracked.filter { !keys.insert($0.name, of: tracker, until: $0.expiry, at: now) }.map(\.key)
+        // A late notice of an earlier write ends the tracking that begins here, so `NOLOOP` must no longer hide it.
+        ownVersions = ([], [])
+        return tracked.filter { !keys.insert($0.name, of: tracker, until: $0.expiry, at: now) }.map(\.key)
     }
 
     /// Notes the answer to a request of this client.

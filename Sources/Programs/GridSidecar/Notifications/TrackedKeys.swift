@@ -196,7 +196,8 @@ final class TrackedKeys: Sendable {
         if let name = registrations.first?.name {
             AnnouncedChanges(at: replica).note(change.version, ofKey: name.span)
         }
-        tell(registrations, of: change.version)
+        // It may be a late echo that ends the tracking of a later read, so `NOLOOP` must not hide it by its version.
+        tell(registrations)
     }
 
     private func tell(_ registrations: [TrackingTable.Registration], of version: Version? = nil) {

@@ -10,7 +10,7 @@ final class Tracker: Sendable {
     struct Notice: Hashable, Sendable {
         /// The key as the client names it, without the database prefix.
         let key: [UInt8]
-        /// The version of the write; `nil` when the key has expired, was evicted or is no longer tracked.
+        /// The version of the write, by which `NOLOOP` recognizes its own; `nil` for a notice that every client must get.
         var version: Version?
     }
 
