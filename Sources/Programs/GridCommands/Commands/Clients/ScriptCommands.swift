@@ -15,7 +15,11 @@ extension CommandTable {
         if let problem = script.problem {
             throw CommandError("ERR Error compiling script (new function): \(problem)")
         }
-        client.facilities.scripts.insert(script)
+        guard client.facilities.scripts.load(script) else {
+            throw CommandError(
+                "OOM the loaded scripts would exceed \(ScriptLibrary.maximumLoadedByteCount >> 20) MiB; pass values as arguments, and run SCRIPT FLUSH"
+            )
+        }
         client.reply.writeBulk(script.digest)
         return .replied
     }
