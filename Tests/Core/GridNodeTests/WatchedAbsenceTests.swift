@@ -80,19 +80,18 @@ struct WatchedAbsenceTests {
         #expect(holds(watched, in: cluster, at: 2))
     }
 
-    @Test("A primary that has forgotten the watch goes by the tombstone", arguments: [false, true])
-    func forgotten(isChanged: Bool) {
+    @Test("A primary that has forgotten the watch takes the key for changed")
+    func forgotten() {
         let cluster = PlaneCluster()
         let key = cluster.key(ownedBy: [0, 1])
         let watched = watch(key, in: cluster, at: 2)
         cluster.replicas[0].watchedAbsences.keep { _ in false }
 
-        if isChanged {
-            cluster.wait(for: setting(key, to: "1"), at: 1)
-            cluster.wait(for: deleting(key), at: 1)
-        }
+        cluster.wait(for: setting(key, to: "1"), at: 1)
+        cluster.wait(for: deleting(key), at: 1)
+        for replica in cluster.replicas { replica.store.removeAll() }
 
-        #expect(holds(watched, in: cluster, at: 2) == !isChanged)
+        #expect(!holds(watched, in: cluster, at: 2))
     }
 
     @Test("A primary of wire 1.0 is asked only whether the key is absent")

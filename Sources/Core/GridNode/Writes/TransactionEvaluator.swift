@@ -23,6 +23,7 @@ struct TransactionEvaluator {
     private var isDeclined = false
     /// The keys that were validated, and have expired or been flushed or evicted since.
     private var lapsed: [(key: [UInt8], isFlushed: Bool)] = []
+    private var lateExpiries: LateExpiries
     /// One for each step; a step that the store refuses outright stays `missing` here, and is later reported as a failure.
     private var answers: [CacheAnswer]
     private var toldByteCount = 0
@@ -43,6 +44,7 @@ struct TransactionEvaluator {
         self.absences = absences
         validatedStore = store
         self.wall = wall
+        lateExpiries = LateExpiries(at: wall)
         self.maximumValueByteCount = maximumValueByteCount
         self.maximumAnswerByteCount = maximumAnswerByteCount
         answers = Array(repeating: .missing, count: transaction.steps.count)
@@ -80,7 +82,9 @@ struct TransactionEvaluator {
         guard case .update(let update) = transaction.steps[number] else {
             if let held, let value {
                 let part = FoundEntry(held, value, cutTo: transaction.steps[number].extent)
-                answers[number] = .found(part ?? FoundEntry(held, value, showsLabel: true))
+                var entry = part ?? FoundEntry(held, value, showsLabel: true)
+                lateExpiries.restore(&entry, ofKey: transaction.key(ofStep: number))
+                answers[number] = .found(entry)
                 toldByteCount += answers[number].valueByteCount
             }
             return .none
@@ -95,6 +99,7 @@ struct TransactionEvaluator {
         var rule = update.rule
         // Leases are not taken in transactions.
         if rule.labelling == .leasing { rule.labelling = .given }
+        rule.expiry = lateExpiries.extend(rule.expiry, ofStep: number, in: transaction)
         let operand = update.operand
         var decision = UpdateDecision(
             rule, at: wall, maximumValueByteCount: maximumValueByteCount)
@@ -146,9 +151,7 @@ struct TransactionEvaluator {
 
     private func holds(_ requirement: SlotTransaction.Requirement, held: Version?, isLive: Bool) -> Bool {
         guard (isLive ? held : nil) == requirement.version else { return false }
-        return requirement.absentSince.map {
-            absences.hasStayedAbsent(requirement.key, since: $0, held: held)
-        } ?? true
+        return requirement.absentSince.map { absences.hasStayedAbsent(requirement.key, since: $0) } ?? true
     }
 
     /// Returns the answers and the writes; `failures` tells for each planned update why the store could not apply it.

@@ -60,14 +60,12 @@ final class WatchedAbsences: Sendable {
         if slots.contains(slot) { endAbsence(of: key) }
     }
 
-    /// Whether a key without a live entry has had none since `stamp`; `held` is the version of its tombstone or expired entry.
+    /// Whether a key without a live entry is known to have had none since `stamp`.
     ///
-    /// If the key was watched at another primary, or has been dropped from the table, only `held` can reveal a write.
-    func hasStayedAbsent(_ key: [UInt8], since stamp: HybridTimestamp, held: Version?) -> Bool {
-        guard let absence = table.withLock({ $0.absences[key] }) else {
-            return held.map { $0.timestamp < stamp } ?? true
-        }
-        return absence.since == stamp
+    /// A key that was watched at another primary, or has been dropped from the table, counts as changed: the tombstone of a
+    /// write may be gone already, and the client repeats its transaction.
+    func hasStayedAbsent(_ key: [UInt8], since stamp: HybridTimestamp) -> Bool {
+        table.withLock { $0.absences[key]?.since } == stamp
     }
 
     /// Forgets the keys whose lifetime is over.

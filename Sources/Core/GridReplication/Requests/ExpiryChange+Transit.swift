@@ -6,6 +6,14 @@ extension EntryUpdate.ExpiryChange {
     /// Longer than a write and the offset between clocks take by default.
     private static var transitTime: Duration { .seconds(2) }
 
+    /// When an entry that gets a new expiry expires.
+    package var time: WallTime? {
+        switch self {
+        case .at(let time), .keepOrBegin(let time): time
+        case .never, .keep: nil
+        }
+    }
+
     /// The expiry at `time`; one that has passed already is moved so far back that it counts as a deletion.
     package static func requested(_ time: WallTime, at now: WallTime) -> Self {
         .at(time > now ? time : min(time, now - transitTime * 2))
