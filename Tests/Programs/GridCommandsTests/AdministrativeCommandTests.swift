@@ -136,13 +136,11 @@ struct AdministrativeCommandTests {
     @Test("Of a transaction SLOWLOG tells the command that took long")
     func slowCommandOfTransaction() {
         let harness = SessionHarness()
-        for command in ["MULTI", "GET a", "GET slow"] { harness.command(command) }
-        harness.interference = { [harness] request in
-            if request.key == Array("slow".utf8) { harness.now = harness.now + .milliseconds(12) }
-        }
+        for command in ["MULTI", "GET a", "INFO slow"] { harness.command(command) }
+        harness.administration = { [harness] in harness.now = harness.now + .milliseconds(12) }
         harness.command("EXEC")
 
-        #expect(harness.command("SLOWLOG GET").contains("*2\r\n$3\r\nGET\r\n$4\r\nslow\r\n"))
+        #expect(harness.command("SLOWLOG GET").contains("*2\r\n$4\r\nINFO\r\n$4\r\nslow\r\n"))
         #expect(harness.command("SLOWLOG LEN") == ":1\r\n")
     }
 

@@ -63,9 +63,9 @@ struct ChannelTests {
 
     @Test("No message is lost that waits for the end of a transaction")
     func manyWithinTransaction() {
-        for line in ["HELLO 3", "SUBSCRIBE news", "MULTI", "GET a"] { harness.command(line) }
-        harness.interference = { [harness, message] _ in
-            harness.interference = nil
+        for line in ["HELLO 3", "SUBSCRIBE news", "MULTI", "INFO"] { harness.command(line) }
+        harness.administration = { [harness, message] in
+            harness.administration = nil
             for _ in 0..<5_000 { harness.session.push(message, matching: nil) }
         }
 
@@ -78,14 +78,16 @@ struct ChannelTests {
         harness.command("SUBSCRIBE news")
         harness.command("MULTI")
         harness.command("GET a")
+        harness.command("INFO")
         harness.command("GET b")
-        harness.interference = { [harness, message] _ in
-            harness.interference = nil
+        harness.administration = { [harness, message] in
+            harness.administration = nil
             harness.session.push(message, matching: nil)
         }
 
         #expect(
-            harness.command("EXEC") == "*2\r\n_\r\n_\r\n>3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$5\r\nhello\r\n")
+            harness.command("EXEC")
+                == "*3\r\n_\r\n=8\r\ntxt:# \r\n\r\n_\r\n>3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$5\r\nhello\r\n")
     }
 
     @Test("A client that wants no replies is still told what it listens to")

@@ -153,18 +153,11 @@ struct ScriptTests {
         #expect(harness.command("EXISTS {a}b") == ":0\r\n")
     }
 
-    @Test(
-        "Keys that are not announced are found out; where nothing can be locked, those of another slot are refused"
-    )
+    @Test("Keys that are not announced are found out")
     func unannouncedKeys() {
         harness.command("SET {t}b 5")
 
         #expect(evaluate("return redis.call('get',KEYS[1]..'b')", "1", "{t}") == "$1\r\n5\r\n")
-        let refusal =
-            "-CROSSSLOT Keys in request don't hash to the same slot; that needs every member to be upgraded\r\n"
-        #expect(evaluate("redis.call('set',KEYS[1],1) return redis.call('get','b')", "1", "a") == refusal)
-        #expect(evaluate("return 1", "2", "a", "b") == refusal)
-        #expect(harness.command("EXISTS a") == ":0\r\n")
     }
 
     @Test("A node that decides about all keys takes them from any slot, also those that are not announced")
@@ -312,5 +305,32 @@ struct ScriptTests {
         #expect(find(scripts[0].digest) == nil)
         #expect(find(scripts[1].digest.uppercased()) == scripts[1])
         #expect(find(scripts[1_000].digest) == scripts[1_000])
+    }
+
+    @Test("A script that was loaded, or is in use, outlasts any number of others", arguments: [false, true])
+    func keptScript(isLoaded: Bool) {
+        let (library, kept) = (ScriptLibrary(), Script(Array("return 'kept'".utf8)))
+        let digest = Array(kept.digest.utf8)
+        library.insert(kept)
+        if isLoaded { #expect(library.load(kept)) }
+
+        for number in 0..<3_000 {
+            library.insert(Script(Array("return \(number)".utf8)))
+            if !isLoaded, number % 500 == 0 { _ = library.script(withDigest: digest.span) }
+        }
+
+        let found = library.script(withDigest: digest.span)
+        #expect(found == kept)
+        #expect(library.count == (isLoaded ? 1_001 : 1_000))
+    }
+
+    @Test("SCRIPT LOAD is refused once the loaded scripts fill their memory")
+    func loadLimit() {
+        let library = ScriptLibrary()
+
+        let results = (0..<2).map { library.load(Script([UInt8](repeating: $0, count: 33 << 20))) }
+
+        #expect(results == [true, false])
+        #expect(library.count == 1)
     }
 }

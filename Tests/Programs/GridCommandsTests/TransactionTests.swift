@@ -9,9 +9,9 @@ struct TransactionTests {
     /// Lets another client write a key just before this one's first change is decided.
     private func interfere(with key: String) {
         harness.interference = { [harness] request in
-            guard request.isUpdate, request.key == Array(key.utf8) else { return }
+            guard request.isUpdate else { return }
             harness.interference = nil
-            let other = EntryUpdate(key: request.key, value: .store(Array("other".utf8)))
+            let other = EntryUpdate(key: Array(key.utf8), value: .store(Array("other".utf8)))
             _ = harness.keyspace.answer(.update(other, concern: .one), at: harness.now)
         }
     }
@@ -62,28 +62,13 @@ struct TransactionTests {
         #expect(harness.command("GET a") == "$5\r\nother\r\n")
     }
 
-    @Test("What is carried out after the first change does not depend on watched keys any more")
-    func laterChange() {
-        harness.command("WATCH a b")
-        harness.command("MULTI")
-        harness.command("SET b 1")
-        harness.command("SET a 1")
-        interfere(with: "a")
-
-        #expect(harness.command("EXEC") == "*2\r\n+OK\r\n+OK\r\n")
-    }
-
-    @Test("A command that fails has its error among the replies, and the others are carried out")
+    @Test("A transaction whose primary cannot be reached changes nothing")
     func failure() {
         harness.failures = [("a", .ownersUnreachable(answered: 0, required: 1, unreachable: []))]
-        harness.command("MULTI")
-        harness.command("GET a")
-        harness.command("SET b 1")
+        for command in ["MULTI", "GET a", "SET b 1"] { harness.command(command) }
 
-        let reply = harness.command("EXEC")
-
-        #expect(reply.hasPrefix("*2\r\n-CLUSTERDOWN "))
-        #expect(reply.hasSuffix("\r\n+OK\r\n"))
+        #expect(harness.command("EXEC").hasPrefix("-CLUSTERDOWN "))
+        #expect(harness.command("EXISTS b") == ":0\r\n")
     }
 
     @Test("Commands about keys of one slot are carried out by one owner, together")

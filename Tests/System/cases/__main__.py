@@ -29,6 +29,7 @@ from Tests.System.cases import (
     sentinel,
     settings,
     suspend,
+    transactions,
 )
 from Tests.System.cases.stage import Stage
 from Tests.System.faults.cases import TRANSPORTS
@@ -56,6 +57,10 @@ CASES = {
         scripts.pipelined_scripts_in_rolling_restart,
         scripts.wide_scripts_in_rolling_restart,
         scripts.script_random_numbers,
+        transactions.watch_with_any_command,
+        transactions.late_expiry_in_transaction,
+        transactions.script_time_order,
+        transactions.loaded_script_stays,
         churn.capped_collections,
         churn.churn_without_eviction,
         churn.limiter_memory,

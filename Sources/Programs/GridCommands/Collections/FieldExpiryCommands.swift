@@ -18,6 +18,10 @@ enum FieldExpiryCommands {
         .init("hsetex", arity: -6, .addsQuickly, .hash, keys: .one, keyed: setAndExpire, refuseTime),
     ]
 
+    static func maySetExpiry(_ command: CommandSpecification) -> Bool {
+        command.flags.contains(.writes) && specifications.contains { $0 === command }
+    }
+
     private static let wrongFieldCount = CommandError(
         "ERR numfields should be greater than 0 and match the provided number of fields")
 

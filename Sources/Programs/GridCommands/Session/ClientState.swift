@@ -69,6 +69,8 @@ struct ClientState: Sendable {
     var scriptNanoseconds = 0
     /// The fixed time that `TIME` returns during an ``OptimisticTransaction``.
     var transactionMicroseconds: UInt64?
+    /// Whether `TIME` has been called since the current run of an ``OptimisticTransaction`` began.
+    var hasReadTime = false
     /// The keyspace events of the latest ``OptimisticTransaction``, if the command in progress has one.
     var transactionEvents: [KeyEvent]?
     /// Whether the commands are those of a script.
@@ -182,10 +184,10 @@ struct ClientState: Sendable {
     @inline(__always)
     var actsPlainly: Bool { !isRestricted && keySpace == .zero && actsDirectly }
 
-    /// Whether no transaction, ``Supervision`` reason or `NOLOOP` tracking keeps the session from executing a request directly.
+    /// Whether no ``Supervision`` reason or `NOLOOP` tracking keeps the session from executing a request directly.
     @inline(__always)
     var decidesAtOnce: Bool {
-        !transaction.isExecuting && facilities.supervision.isIdle && !tracking.excludesOwnChanges
+        facilities.supervision.isIdle && !tracking.excludesOwnChanges
     }
 
     /// Whether the read level is `one`, so that any single owner may answer a read.
@@ -239,8 +241,7 @@ struct ClientState: Sendable {
 
     /// The same for distinct slots.
     func canDecideTogether(slots: [KeySlot]) -> Bool {
-        guard slots.count > 1 else { return true }
-        guard let replica = facilities.replica else { return false }
+        guard slots.count > 1, let replica = facilities.replica else { return true }
         return replica.decidesTogether(slots, under: replica.ownership)
     }
 

@@ -7,13 +7,10 @@ package enum CommandEvents: Sendable {
 }
 
 extension ClientState {
-    /// The special event names of the command in progress, which may be part of a transaction.
+    /// The special event names of the command in progress.
     var eventNames: KeyEventNames? {
-        let table = CommandTable.standard
         guard configuration.dialect == .redis else { return nil }
-        let name =
-            transaction.current.map { table.specification(of: $0)?.name } ?? table.name(at: latestCommand)
-        return name.flatMap(KeyEventNames.init)
+        return CommandTable.standard.name(at: latestCommand).flatMap(KeyEventNames.init)
     }
 }
 

@@ -4,39 +4,21 @@ package import GridReplication
 
 /// Commands that were queued, and messages that must not come between their replies.
 extension CommandSession {
-    /// Begins the next command of the transaction, or ends it.
-    mutating func beginQueuedCommand(at now: WallTime) -> SessionStep? {
-        if client.reply.heldByteCount > client.configuration.maximumReplyByteCount {
-            client.transaction.decide()
-            client.reply.release()
-        }
+    /// Begins the next deferred command of the transaction, or ends it.
+    mutating func beginDeferredCommand(at now: WallTime) -> SessionStep? {
         if let done = client.transaction.current { client.reply.attributeErrors(to: done) }
-        guard let request = client.transaction.next() else {
-            client.reply.release()
-            client.endTransaction()
-            return nil
+        switch client.transaction.next() {
+        case nil: client.endTransaction()
+        case .replies(let replies): client.reply.append(replies)
+        case .command(let request):
+            (client.now, client.transactionEvents) = (now, nil)
+            do throws(CommandError) {
+                return carryOut(try table.begin(request, &client))
+            } catch {
+                client.reply.writeError(error.message)
+            }
         }
-        (client.now, client.transactionEvents) = (now, nil)
-        do throws(CommandError) {
-            let outcome = try table.begin(request, &client)
-            return carryOut(client.trackingReads(of: [request], before: outcome))
-        } catch {
-            client.reply.writeError(error.message)
-            return nil
-        }
-    }
-
-    /// Aborts the transaction if its first write found that another client had changed the watched key; returns whether it aborted.
-    mutating func givesUpTransaction(after answer: CacheAnswer) -> Bool {
-        guard client.transaction.isExecuting else { return false }
-        guard client.transaction.isConflict(answer) else {
-            if !client.transaction.isUndecided { client.reply.release() }
-            return false
-        }
-        client.reply.forgetHeld()
-        client.reply.writeNullArray()
-        client.endTransaction()
-        return true
+        return nil
     }
 
     /// Throws away what the command in progress has written, because the client does not want its reply.

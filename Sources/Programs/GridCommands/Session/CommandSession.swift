@@ -174,7 +174,7 @@ package struct CommandSession: ~Copyable {
                 continue
             }
             guard !client.transaction.isExecuting else {
-                if let step = beginQueuedCommand(at: now) { return step }
+                if let step = beginDeferredCommand(at: now) { return step }
                 continue
             }
             if client.itemRun != nil {
@@ -342,10 +342,6 @@ package struct CommandSession: ~Copyable {
         case .runOptimistically(let optimisticTransaction):
             return begin(optimisticTransaction.begun(&client))
         case .block(let blocking):
-            guard !client.transaction.isExecuting else {
-                blocking.writeNothing(to: &client.reply)
-                return nil
-            }
             phase = .blocked(blocking)
             blockCount += 1
             return .block(blocking.awaited, until: blocking.end)
@@ -378,12 +374,7 @@ package struct CommandSession: ~Copyable {
             client.write(CommandError(refusal, isUpdate: isUpdate))
             return nil
         }
-        guard client.transaction.isUndecided, isUpdate else { return .performAll(requests) }
-        guard requests.count == 1 else {
-            client.transaction.decide()
-            return .performAll(requests)
-        }
-        return .performAll(requests.map { client.transaction.guarding($0) })
+        return .performAll(requests)
     }
 
     /// Hands over the requests of a ``SessionStep/dispatch`` until one is refused, after which the session ``isThrottled``.
@@ -428,7 +419,6 @@ package struct CommandSession: ~Copyable {
     package mutating func resume(with answers: [CacheAnswer]) {
         let awaited = exchange(&phase, with: .ready)
         client.writes.note(answers)
-        guard !givesUpTransaction(after: answers[0]) else { return }
         switch awaited {
         case .awaitingAnswer(let reply):
             client.write(reply, answers[0])

@@ -24,6 +24,7 @@ struct OptimisticTransaction: Sendable {
         let replies: RESPWriter
         let messages: [ChannelMessage]
         let tracking: ReadTracking?
+        let remainder: [Transaction.Remainder]
     }
 
     /// The number of conflicts with other writers after which the client gets `BUSY`.
@@ -49,8 +50,7 @@ struct OptimisticTransaction: Sendable {
     /// Whether all entries were read atomically.
     private var isSnapshot = true
     private var findings = OptimisticTransactionResults()
-    /// The time that `TIME` returned in an interrupted run; the next run reuses it so that it behaves the same.
-    private var microseconds: UInt64?
+    private var clock = RunClock()
     /// The client's generator before the first run; every run starts from it, and so makes the same random choices.
     private var random: SeededRandom?
     private var conflictCount = 0
@@ -69,13 +69,12 @@ struct OptimisticTransaction: Sendable {
         self.perform = perform
     }
 
-    /// Runs the steps of one command atomically, or one after the other while members of an older release prevent that.
+    /// Runs the steps of one command atomically.
     static func ofOneCommand(
         _ keys: [[UInt8]], wholeKeyCount: Int = .max, _ client: inout ClientState,
         _ steps: @escaping @Sendable (ClientState) -> CommandOutcome
     ) throws(CommandError) -> CommandOutcome {
-        guard client.canTransact(keys) else { return steps(client) }
-        return .runOptimistically(
+        .runOptimistically(
             OptimisticTransaction(of: keys, wholeKeyCount: wholeKeyCount) { workspace, client in
                 _ = workspace.finish(steps(client), &client)
             })
@@ -125,6 +124,7 @@ struct OptimisticTransaction: Sendable {
     private func readCopies(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         var next = self
         next.random = random ?? client.random
+        next.clock.begin(for: client)
         guard let habits = script?.script.habits, locks == nil, entries.isEmpty else {
             return try next.read(&client)
         }
@@ -195,7 +195,8 @@ struct OptimisticTransaction: Sendable {
         if let error = CommandError(failuresOf: entries, isUpdate: false) {
             return try unlock(&client) { _ throws(CommandError) in throw error }
         }
-        return try run(on: entries, &client)
+        var next = self
+        return try next.clock.admits(entries) ? next.run(on: entries, &client) : beginAgain(&client)
     }
 
     // MARK: Running
@@ -211,8 +212,10 @@ struct OptimisticTransaction: Sendable {
         var findings = findings
         (findings.arePrimariesCurrent, findings.guesses) = (client.facilities.slotJoining != nil, guesses)
         let scriptNanoseconds = client.scriptNanoseconds
+        var clock = clock
+        let (time, beganAt) = (clock.time(ofRunOn: entries, for: client), client.now)
         var workspace = Workspace(
-            keys, entries, knowing: findings, mayDiverge: mayDiverge, at: client.now,
+            keys, entries, knowing: findings, mayDiverge: mayDiverge, at: time.wall,
             limitedBy: client.configuration)
         if client.facilities.keyEvents.watchesRequests {
             workspace.events = EventJournal(names: client.eventNames)
@@ -221,12 +224,18 @@ struct OptimisticTransaction: Sendable {
         workspace.usesModels = guesses && plan.usesModels
         if let random { client.random = random }
         var (replies, failure) = (RESPWriter(version: client.reply.version), CommandError?.none)
-        let time = microseconds ?? client.facilities.clock.next(since: client.now)
         swap(&client.reply, &replies)
-        client.transactionMicroseconds = time
+        (client.now, client.transactionMicroseconds, client.hasReadTime) = (
+            time.wall, time.microseconds, false
+        )
         do throws(CommandError) { try perform(&workspace, &client) } catch { failure = error }
-        client.transactionMicroseconds = nil
+        (client.now, client.transactionMicroseconds) = (beganAt, nil)
         swap(&client.reply, &replies)
+        if client.hasReadTime {
+            clock.noteTimeTold()
+            // Otherwise it could overwrite what a transaction with a later time has stored meanwhile.
+            workspace.requireUsedKeys()
+        }
         client.transactionEvents = workspace.events?.events ?? []
         guard !workspace.isOverfull else {
             let error = CommandError(
@@ -236,7 +245,7 @@ struct OptimisticTransaction: Sendable {
         }
         guard !workspace.isInterrupted else {
             var next = self
-            (next.entries, next.microseconds) = (entries, time)
+            (next.entries, next.clock) = (entries, clock)
             // A guess may have led a script into an endless loop, which the true answer would not.
             if failure != nil, guesses, script != nil || client.scriptNanoseconds > scriptNanoseconds {
                 (next.guesses, client.scriptNanoseconds) = (false, scriptNanoseconds)
@@ -245,7 +254,8 @@ struct OptimisticTransaction: Sendable {
             return try next.learn(workspace.missingKeys, workspace.findings, &client)
         }
         let result = Result(
-            replies: replies, messages: workspace.messages, tracking: ReadTracking(after: workspace))
+            replies: replies, messages: workspace.messages, tracking: ReadTracking(after: workspace),
+            remainder: workspace.remainder)
         if isOfOneKey, failure == nil, let update = workspace.singleChange() {
             return try commit(update, with: result, &client)
         }
@@ -347,6 +357,7 @@ struct OptimisticTransaction: Sendable {
 
     private static func reply(with result: Result, _ client: inout ClientState) -> CommandOutcome {
         client.reply.append(result.replies)
+        if !result.remainder.isEmpty { client.transaction = Transaction(finishing: result.remainder) }
         return publish(result.messages)
     }
 
@@ -414,7 +425,8 @@ struct OptimisticTransaction: Sendable {
     /// A copy of the transaction without the entries that it has fetched.
     private var restarted: OptimisticTransaction {
         var next = self
-        (next.entries, next.isSnapshot, next.microseconds) = ([], true, nil)
+        (next.entries, next.isSnapshot) = ([], true)
+        next.clock.restart()
         next.findings.forgetClusterQueries()
         return next
     }

@@ -37,9 +37,9 @@ extension Workspace {
             blocking.writeNothing(to: &client.reply)
             return .replied
         case .clusterQuery(let clusterQuery, let continuation):
-            guard case .list(_, _, let pattern) = clusterQuery.unshared else { return .impossible }
+            guard KeyChanges.canAmend(clusterQuery) else { return .impossible }
             guard var found = findings.findings(of: clusterQuery) else { return .interrupted }
-            amend(&found, matching: pattern)
+            keyChanges.amend(&found, of: clusterQuery)
             do throws(CommandError) {
                 return finish(try continuation(found, &client), &client)
             } catch {
@@ -138,11 +138,5 @@ extension Workspace {
         }
         let answers = requests.compactMap { answer($0, part: part) }
         return answers.count == requests.count ? answers : nil
-    }
-}
-
-extension ClusterQuery {
-    fileprivate var unshared: ClusterQuery {
-        if case .share(let clusterQuery, _) = self { clusterQuery.unshared } else { self }
     }
 }

@@ -42,6 +42,8 @@ struct Workspace: Sendable {
     /// What is to be published once the changes are made.
     private(set) var messages: [ChannelMessage] = []
     private var messageByteCount = 0
+    /// What is left of an `EXEC` once the changes are made.
+    var remainder: [Transaction.Remainder] = []
     /// The journal of keyspace events; `nil` unless they are published.
     var events: EventJournal?
     /// The journal of reads; `nil` unless the client tracks what it reads.
@@ -316,17 +318,20 @@ struct Workspace: Sendable {
         return CollectionReport(result: result, version: version)
     }
 
-    /// Removes the keys that this workspace has deleted from a page of a listing, and lists the keys that it has created on the last page.
-    func amend(_ page: inout ClusterQueryResults, matching pattern: GlobPattern?) {
-        page.keys.removeAll { key in
-            guard let index = knownIndex(of: key), copies[index].isChanged else { return false }
-            return copies[index].current == nil || copies[index].original == nil
+    /// The keys that the commands have created or deleted.
+    var keyChanges: KeyChanges {
+        var changes = KeyChanges()
+        for (key, copy) in zip(keys, copies) where copy.isChanged {
+            if copy.current == nil || copy.original == nil {
+                changes.add(key, existed: copy.original != nil, exists: copy.current != nil)
+            }
         }
-        guard page.next == nil else { return }
-        for (key, copy) in zip(keys, copies)
-        where copy.isChanged && copy.current != nil && copy.original == nil {
-            if pattern?.matches(key.span) ?? true { page.keys.append(key) }
-        }
+        return changes
+    }
+
+    /// Makes the commit depend on the keys that were only overwritten, too.
+    mutating func requireUsedKeys() {
+        for index in copies.indices where copies[index].isUsed { copies[index].isRead = true }
     }
 
     /// The update that commits a workspace of one key, conditional on the key's version if the commands read it.

@@ -33,6 +33,8 @@ final class SessionHarness {
     var failures: [(key: String, failure: OperationFailure)] = []
     /// What others do just before a request is answered.
     var interference: ((CacheRequest) -> Void)?
+    /// What happens just before an administrative request is answered.
+    var administration: (() -> Void)?
     /// Answers every question about all keys.
     var clusterQueryFailure: OperationFailure?
     var administrativeAnswer: AdministrativeAnswer?
@@ -187,6 +189,7 @@ final class SessionHarness {
     }
 
     private func answer(_ request: AdministrativeRequest) -> AdministrativeAnswer {
+        administration?()
         if let administrativeAnswer { return administrativeAnswer }
         switch request {
         case .saveSnapshot: return .begunSaving

@@ -33,25 +33,19 @@ extension CommandTable {
         guard !transaction.isSpoilt else {
             throw CommandError("EXECABORT Transaction discarded because of previous errors.")
         }
+        let commands = try QueuedCommands(of: transaction)
+        guard commands.hasAtomicPart else {
+            client.transaction = Transaction(finishing: try commands.writeReplies(to: &client) { _, _, _ in })
+            return .replied
+        }
         client.random = client.random.split()
-        switch TransactionForm(transaction, client) {
+        switch try TransactionForm(commands, watching: transaction.watchedKeys, client) {
         case .steps(let plan):
-            return client.trackingReads(of: transaction.queue, before: plan.begin(transaction, client))
+            let outcome = plan.begin(commands, watching: transaction.watchedKeys, client)
+            return client.trackingReads(of: transaction.queue, before: outcome)
         case .optimisticTransaction(let keys):
-            return try transaction.optimisticTransaction(of: keys).begin(&client)
-        case .separate: break
-        }
-        guard !transaction.watchedKeys.isEmpty else {
-            client.execute(transaction)
-            return .replied
-        }
-        let checks = transaction.watchedKeys.map {
-            client.decide(SlotTransaction(requiring: [$0], steps: [.read(key: $0.key)]))
-        }
-        return .proceed(checks) { answers, client in
-            let isUnchanged = answers.allSatisfy { $0.steps != nil }
-            if isUnchanged { client.execute(transaction) } else { client.reply.writeNullArray() }
-            return .replied
+            return try commands.optimisticTransaction(of: keys, watching: transaction.watchedKeys).begin(
+                &client)
         }
     }
 
@@ -87,14 +81,6 @@ extension CommandTable {
 }
 
 extension ClientState {
-    /// Begins the reply of `EXEC`, whose elements are the replies of the queued commands.
-    fileprivate mutating func execute(_ transaction: Transaction) {
-        self.transaction = transaction
-        self.transaction.execute()
-        if self.transaction.isUndecided { reply.hold() }
-        reply.beginArray(count: transaction.queue.count)
-    }
-
     /// Keeps a command for `EXEC`.
     mutating func queue(_ request: RESPRequest) throws(CommandError) {
         let maximum = configuration.limits.maximumRequestByteCount

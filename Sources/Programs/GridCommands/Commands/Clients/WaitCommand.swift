@@ -18,8 +18,7 @@ enum WaitCommand {
         let ownerCount = max(1, replica?.ownership.table.ownerCount ?? 1)
         let guaranteed = max(1, client.weakestConcern.requiredCopies(ownerCount: ownerCount)) - 1
         // As in Redis, it does not wait within a transaction.
-        guard let replica, count > guaranteed, guaranteed < ownerCount - 1, !client.transaction.isQueueing,
-            !client.transaction.isExecuting, client.transactionMicroseconds == nil
+        guard let replica, count > guaranteed, guaranteed < ownerCount - 1, !client.transaction.isExecuting
         else {
             client.reply.writeInteger(Int64(guaranteed))
             return .replied

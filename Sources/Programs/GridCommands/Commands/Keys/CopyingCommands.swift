@@ -1,8 +1,7 @@
 import GridIdentity
 private import GridReplication
 
-// Commands that change several keys depending on their contents, atomically. While the cluster has members of an older release, keys
-// at several primaries are changed in separate steps instead, and other clients may see the intermediate states.
+// Commands that change several keys depending on their contents, atomically.
 extension CommandTable {
     /// `COPY source destination [DB number] [REPLACE]`.
     static func copy(
@@ -81,7 +80,7 @@ extension CommandTable {
         }
     }
 
-    /// Stores the value under its new name, then deletes the old key unless another client has written it meanwhile.
+    /// Stores the value under its new name, then deletes the old key.
     private static func rename(
         _ source: [UInt8], to target: [UInt8], _ client: ClientState, _ condition: EntryUpdate.Condition,
         _ writeSuccess: @escaping @Sendable (inout RESPWriter) -> Void
@@ -108,9 +107,6 @@ extension CommandTable {
     }
 
     /// `MSETNX key value …`: stores all or none.
-    ///
-    /// If members of an older release prevent a transaction, and another client creates one of the keys between the check and the
-    /// writes, the writes that succeeded are undone.
     static func setManyIfAbsent(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
@@ -120,46 +116,21 @@ extension CommandTable {
             EntryUpdate(key: pair.key, condition: .ifAbsent, value: .store(pair.value), expiry: expiry)
         }
         let requirements = pairs.map { SlotTransaction.Requirement(key: $0.key, version: nil) }
-        if client.canTransact(pairs.map(\.key)) {
-            let request = client.decide(
-                SlotTransaction(requiring: requirements, steps: updates.map { .update($0) }))
-            guard !client.canDecideTogether(pairs.map(\.key)) else {
-                return .proceed([request]) { answers, client throws(CommandError) in
-                    let results = answers[0].steps
-                    if let error = CommandError(failuresOf: results ?? [], isUpdate: true) { throw error }
-                    client.reply.writeInteger(results == nil ? 0 : 1)
-                    return .replied
-                }
-            }
-            return .runOptimistically(
-                OptimisticTransaction(of: pairs.map(\.key), wholeKeyCount: 0) {
-                    workspace, client throws(CommandError) in
-                    client.reply.writeInteger(try workspace.require(request).steps == nil ? 0 : 1)
-                })
-        }
-        let writes = updates.map(client.change)
-        return .proceed(pairs.map { .orderedRead(key: $0.key) }) { answers, client in
-            guard answers.allSatisfy({ $0.entry == nil }) else {
-                client.reply.writeInteger(0)
+        let request = client.decide(
+            SlotTransaction(requiring: requirements, steps: updates.map { .update($0) }))
+        guard !client.canDecideTogether(pairs.map(\.key)) else {
+            return .proceed([request]) { answers, client throws(CommandError) in
+                let results = answers[0].steps
+                if let error = CommandError(failuresOf: results ?? [], isUpdate: true) { throw error }
+                client.reply.writeInteger(results == nil ? 0 : 1)
                 return .replied
             }
-            return .proceed(writes) { answers, client in
-                let made = zip(pairs, answers).compactMap { pair, answer in
-                    answer.update.version.map {
-                        EntryUpdate(key: pair.key, condition: .ifVersion($0), value: .delete)
-                    }
-                }
-                let isComplete = made.count == pairs.count
-                guard !isComplete, !made.isEmpty else {
-                    client.reply.writeInteger(isComplete ? 1 : 0)
-                    return .replied
-                }
-                return .proceed(made.map(client.change)) { _, client in
-                    client.reply.writeInteger(0)
-                    return .replied
-                }
-            }
         }
+        return .runOptimistically(
+            OptimisticTransaction(of: pairs.map(\.key), wholeKeyCount: 0) {
+                workspace, client throws(CommandError) in
+                client.reply.writeInteger(try workspace.require(request).steps == nil ? 0 : 1)
+            })
     }
 }
 

@@ -33,6 +33,7 @@ extension CommandTable {
     static func tellTime(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let time = client.transactionMicroseconds ?? client.facilities.clock.next(since: client.now)
         if client.isScripted { client.transactionMicroseconds = time }
+        client.hasReadTime = true
         client.reply.beginArray(count: 2)
         client.reply.writeBulk("\(time / 1_000_000)")
         client.reply.writeBulk("\(time % 1_000_000)")

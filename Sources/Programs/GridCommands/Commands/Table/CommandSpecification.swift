@@ -116,11 +116,6 @@ final class CommandSpecification: Sendable {
         return name[name.index(after: bar)...]
     }
 
-    /// Whether the command may change connection state on which later commands depend.
-    var changesConnection: Bool {
-        topics.contains(.connection) && (flags.isSuperset(of: .ofConnection) || name == "select")
-    }
-
     var publishes: Bool { name == "publish" || name == "spublish" }
 
     /// The names of flags and topics that stand for groups of commands, as access control lists name them.
