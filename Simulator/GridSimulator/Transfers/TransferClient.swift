@@ -180,7 +180,7 @@ final class TransferClient {
             case .ask(let requests):
                 end =
                     world.now
-                    + CrossSlotTransaction.trustedTime(writeTimeout: world.scenario.dataPlane.writeTimeout)
+                    + LockSpan.usual.trustedTime(writeTimeout: world.scenario.dataPlane.writeTimeout)
                 perform(requests, at: life, in: world) { answers, world in
                     guard let answers else { return completion(nil, false, world) }
                     take(transaction.receive(answers), in: world)

@@ -88,6 +88,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let requestChains = Capabilities(rawValue: 34_359_738_368)
     /// Not a capability: the process leaves for a restart, which as a new member state older nodes could not pass on.
     package static let leavesForRestart = Capabilities(rawValue: 68_719_476_736)
+    /// Key locks that last for a multiple of the usual time.
+    package static let longLocks = Capabilities(rawValue: 137_438_953_472)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -97,5 +99,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
         .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
         .watchDeadlines, .messageBatches, .jointTransactions, .slotClaims, .prompts, .requestChains,
+        .longLocks,
     ]
 }

@@ -78,7 +78,8 @@ package final class NodeDriver: Sendable {
             let gate = RequestGate(
                 for: node.dataPlane, byteLimit: byteLimit, readsFromPrimary: node.readsFromPrimary,
                 planeCount: loopCount)
-            return PlaneDriver(on: $0, behind: gate)
+            return PlaneDriver(
+                on: $0, behind: gate, TransactionGate(for: node.dataPlane, planeCount: loopCount))
         }
         upkeep = UpkeepDriver(of: replica, planes: planes)
         control = ControlDriver(

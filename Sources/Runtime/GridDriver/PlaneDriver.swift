@@ -21,6 +21,8 @@ package final class PlaneDriver: @unchecked Sendable {
     @safe @exclusivity(unchecked) private var isGathering = false
     /// The operations in flight; the key of each is its `OperationID`.
     @safe @exclusivity(unchecked) private var waiting = GenerationalTable<Waiter>()
+    /// Where transactions over several primaries wait before they take locks.
+    package let transactions: TransactionGate
     private let gate: RequestGate
     private var gateTimer: LoopTimer?
     /// The requests with large answers that wait until this node, or their owner, has buffers for them.
@@ -46,7 +48,9 @@ package final class PlaneDriver: @unchecked Sendable {
         func receive(_ answer: consuming CacheAnswer, for ticket: Int) { body(answer) }
     }
 
-    init(on loop: EventLoop, behind gate: RequestGate) { (self.loop, self.gate) = (loop, gate) }
+    init(on loop: EventLoop, behind gate: RequestGate, _ transactions: TransactionGate) {
+        (self.loop, self.gate, self.transactions) = (loop, gate, transactions)
+    }
 
     /// Starts the data plane; call it on the loop's thread.
     func start(
@@ -58,6 +62,7 @@ package final class PlaneDriver: @unchecked Sendable {
         gateTimer = LoopTimer(on: loop)
         gateTimer?.onFire = { [self] in loop.runAtIterationEnd(serveGate) }
         gate.onDue = gateTimer?.onFire
+        transactions.onDue = gateTimer?.onFire
         driver = MachineDriver(plane, following: clusterTime, on: loop, over: transport) { [self] effects in
             if !effects.wokenOutboxes.isEmpty || !effects.wokenWaiters.isEmpty {
                 onWoken(effects.wokenOutboxes, effects.wokenWaiters)
@@ -82,6 +87,7 @@ package final class PlaneDriver: @unchecked Sendable {
     /// Switches to a newly published ownership; call it on the loop's thread.
     func follow(_ ownership: Ownership) {
         gate.follow(ownership)
+        transactions.follow(ownership)
         driver?.run { $0.ownershipChanged(to: ownership, at: $1, into: &$2) }
     }
 
@@ -157,8 +163,10 @@ package final class PlaneDriver: @unchecked Sendable {
     }
 
     private func serveGate() {
-        let next = gate.serve(at: loop.now) { SystemClock().coarseMonotonic }
-        guard let next else { return gateTimer?.disarm() ?? () }
+        let forTransactions = transactions.serve(at: loop.now) ?? .distantFuture
+        let forRequests = gate.serve(at: loop.now) { SystemClock().coarseMonotonic } ?? .distantFuture
+        let next = min(forTransactions, forRequests)
+        guard next != .distantFuture else { return gateTimer?.disarm() ?? () }
         gateTimer?.arm(at: next)
     }
 
@@ -255,6 +263,7 @@ package final class PlaneDriver: @unchecked Sendable {
             waiter.receiver.receive(.failed(.interrupted(writes: waiter.isUpdate)), for: waiter.ticket)
         }
         gate.close()
+        transactions.close(at: loop.now)
         retryForBuffers()
         gateTimer?.onFire = nil
         gateTimer.take()?.close()

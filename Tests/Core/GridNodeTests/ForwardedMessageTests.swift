@@ -52,6 +52,8 @@ struct ForwardedMessageTests {
             .update(EntryUpdate(key: [1], CollectionOperation(.count, of: .set))),
             .transaction(
                 SlotTransaction(steps: [.read(key: [9])], locking: .init(.commit, holder: 5, keys: [[9]]))),
+            .transaction(
+                SlotTransaction(steps: [.read(key: [9])], locking: .init(.wait, holder: 5, span: .longest))),
         ])
     func forwarded(operation: KeyOperation) {
         let options = ForwardedRequestOptions(
@@ -60,6 +62,18 @@ struct ForwardedMessageTests {
             wantsCopies: true, wantsInvalidation: true, watches: true)
         let message = ForwardedMessage(
             operation: operation, concern: .quorum, options: options, timeout: .milliseconds(300))
+
+        check(message, { $0.write(message) }, { try $0.readForwardedMessage() })
+    }
+
+    @Test("An attempt that may be postponed arrives with its previews and its span", arguments: [1, 7])
+    func previews(factor: Int) {
+        let locking = SlotTransaction.Locking(
+            .attempt, holder: 5, previews: [.read(key: [9])], span: LockSpan(factor: factor))
+        let message = ForwardedMessage(
+            operation: .transaction(SlotTransaction(steps: [.read(key: [9])], locking: locking)),
+            concern: .one,
+            options: ForwardedRequestOptions(postponability: .ifLarge), timeout: .milliseconds(300))
 
         check(message, { $0.write(message) }, { try $0.readForwardedMessage() })
     }

@@ -97,14 +97,14 @@ struct CrossSlotTransactionTests {
         var transaction = transaction()
         var progress = transaction.begin()
 
-        for _ in 0..<200 where acts(progress).first != "release b" {
+        for _ in 0..<400 where acts(progress).first != "release b" {
             progress = transaction.receive(acts(progress).count == 3 ? [granted, granted, busy] : [granted])
         }
 
         #expect(acts(progress) == ["release b", "release c", "release a"])
         #expect(
             transaction.receive([granted, granted, granted])
-                == .ended(.refused(.overloaded(pending: 68, maximum: 67))))
+                == .ended(.refused(.overloaded(pending: 132, maximum: 131))))
     }
 
     @Test(

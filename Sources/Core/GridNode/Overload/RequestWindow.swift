@@ -96,16 +96,21 @@ struct RequestWindow {
     /// - Precondition: ``hasRoom(at:)`` has just been asked.
     mutating func begin(cost: Int) { current.cost += cost }
 
+    @inline(__always)
     mutating func end(cost: Int, beganAt: Instant, _ outcome: Outcome, at now: Instant) {
+        end(cost: cost, beganAt: beganAt, outcome, delay: now.nanoseconds &- beganAt.nanoseconds, at: now)
+    }
+
+    /// Ends work of several round trips, the slowest of which took `time` nanoseconds.
+    mutating func end(cost: Int, beganAt: Instant, _ outcome: Outcome, delay time: UInt64, at now: Instant) {
         if beganAt >= current.beganAt {
             current.cost -= cost
         } else if beganAt >= previous.beganAt {
             previous.cost -= cost
         }
-        let time = now.nanoseconds &- beganAt.nanoseconds
         if outcome != .timedOut { delay.note(time, at: now.nanoseconds) }
         let pace = delay.pace(of: time)
-        if pace == .late { shrink(after: outcome, cost: cost, beganAt: beganAt, at: now) }
+        if pace == .late { shrink(after: outcome, cost: cost, beganAt: beganAt, time: time, at: now) }
         guard pace <= .prompt else { return }
         promptAt = now
         let wasLimitReached = beganAt <= reachedAt
@@ -127,13 +132,15 @@ struct RequestWindow {
     }
 
     @inline(never)
-    private mutating func shrink(after outcome: Outcome, cost: Int, beganAt: Instant, at now: Instant) {
+    private mutating func shrink(
+        after outcome: Outcome, cost: Int, beganAt: Instant, time: UInt64, at now: Instant
+    ) {
         let beganUnderPresentLimit = beganAt >= shrunkAt
         let isLoneTimeout = outcome == .timedOut && promptAt >= beganAt
         if beganUnderPresentLimit, !isLoneTimeout {
             let isSlowAtAnyLoad = limit == bounds.lowerBound && outcome == .answered
             if isSlowAtAnyLoad {
-                delay.base = min(now.nanoseconds - beganAt.nanoseconds, delay.timeout / 10 * 8)
+                delay.base = min(time, delay.timeout / 10 * 8)
             }
             // If the late request no longer counts, neither do those that began with it, so assume that the window was full.
             let isCounted = beganAt >= previous.beganAt

@@ -8,6 +8,7 @@ extension SlotJoining {
         let ownership = replica.ownership
         guard ownership.isSupported(.jointTransactions) else { return nil }
         self.init(
-            by: ownership.ordering, maximumValueByteCount: replica.store.configuration.maximumValueByteCount)
+            by: ownership.ordering, maximumValueByteCount: replica.store.configuration.maximumValueByteCount,
+            longestSpan: ownership.isSupported(.longLocks) ? .longest : .usual)
     }
 }

@@ -26,6 +26,7 @@ import GridWire
 ///
 /// A request that may be postponed ends with its `Postponability` in one byte, before which a plain read must have its part.
 /// An attempt to lock adds a transaction of its ``GridReplication/SlotTransaction/Locking/previews``. An older receiver skips both.
+/// A request for long locks has the `Postponability` in any case, and ends with the factor of its `LockSpan` in one byte.
 ///
 /// With a floor, the receiver decides from its own copy if that has at least this version. It answers
 /// ``ForwardedAnswer/again`` if it is behind, and ``ForwardedAnswer/unsettled`` if it is not an owner, has
@@ -115,11 +116,14 @@ extension WireWriter {
                 write(options.part)
             }
         }
-        guard options.postponability != .never else { return }
+        let locking = message.operation.locking
+        guard options.postponability != .never || locking?.span.isLong == true else { return }
         write(options.postponability.rawValue)
-        if let previews = message.operation.locking?.previews, !previews.isEmpty {
-            write(SlotTransaction(steps: previews))
+        guard let locking else { return }
+        if options.postponability != .never, !locking.previews.isEmpty {
+            write(SlotTransaction(steps: locking.previews))
         }
+        if locking.span.isLong { write(locking.span.factor) }
     }
 
     mutating func write(_ answer: ForwardedAnswer) {
@@ -189,15 +193,18 @@ extension WireReader {
         var operation = try readKeyOperation()
         if operation.isPlainRead, remainingByteCount > 0 { options.part = try readValuePart() }
         options.postponability = try readPostponability()
-        if options.postponability != .never, case .transaction(let attempt) = operation,
-            let locking = attempt.locking, locking.act != .take
+        if case .transaction(let attempt) = operation, let locking = attempt.locking,
+            remainingByteCount > 0 || options.postponability != .never && locking.act != .take
         {
-            let previews = try readSlotTransaction().steps
+            let hasPreviews = options.postponability != .never && locking.act != .take
+            let previews = hasPreviews ? try readSlotTransaction().steps : []
+            let span = LockSpan(factor: remainingByteCount > 0 ? Int(try readUInt8()) : 1)
             operation = .transaction(
                 SlotTransaction(
                     requiring: attempt.requirements, steps: attempt.steps,
                     locking: .init(
-                        locking.act, holder: locking.holder, keys: locking.keys, previews: previews)))
+                        locking.act, holder: locking.holder, keys: locking.keys, previews: previews,
+                        span: span)))
         }
         return ForwardedMessage(operation: operation, concern: concern, options: options, timeout: timeout)
     }

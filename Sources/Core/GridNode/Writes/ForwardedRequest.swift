@@ -20,8 +20,10 @@ struct ForwardedRequest: Sendable {
     let slot: KeySlot
     let client: Client
     let trace: TraceContext?
-    let beganAt: Instant
-    let endsAt: Instant
+    private(set) var beganAt: Instant
+    private(set) var endsAt: Instant
+    /// How long the request had waited when its timeout last began anew, in milliseconds.
+    private var earlierMilliseconds: UInt32 = 0
     var options: ForwardedRequestOptions
     /// What the user knows of the size of the answer.
     private(set) var size = RequestSize.ignored
@@ -58,6 +60,19 @@ struct ForwardedRequest: Sendable {
     /// Whether a write stamped now by `clock` would miss the sender's deadline.
     func isExpired(by clock: HybridLogicalClock, at wall: WallTime) -> Bool {
         clock.stamp(at: wall) > options.deadline
+    }
+
+    /// Begins the timeout of a user's request anew after a refusal by a live primary, until it has waited for `limit` in all.
+    ///
+    /// The rules for an attempt with an unknown outcome, and for a disputed primary, rely on the first timeout.
+    mutating func renewTimeout(upTo limit: Duration, at now: Instant) {
+        let age = UInt64(earlierMilliseconds) + now.elapsed(since: beganAt).wholeMilliseconds
+        guard isForUser, age < limit.wholeMilliseconds, options.doubt == nil, !history.mayHaveWritten,
+            !options.insists
+        else { return }
+        (beganAt, endsAt, earlierMilliseconds) = (
+            now, now + endsAt.elapsed(since: beganAt), UInt32(clamping: age)
+        )
     }
 
     /// Sets what the user knows of the size of the answer, and with that when the request may be postponed.

@@ -52,15 +52,11 @@ struct ForwardedRequestExecutor: Sendable {
     private var store: ShardedStore { replica.store }
     private var primaryState: PrimaryState { replica.primaryState }
 
-    private let lockTime: Duration
     private let writeTimeout: Duration
 
     init(replica: Replica, writeTimeout: Duration = DataPlaneConfiguration().writeTimeout) {
         self.replica = replica
         self.writeTimeout = writeTimeout
-        lockTime =
-            PlantedDefect.endlessLock.isPlanted
-            ? .seconds(3_600) : CrossSlotTransaction.lockTime(writeTimeout: writeTimeout)
     }
 
     /// Executes a request if this node can trust its own copy, or has just run a replica query.
@@ -88,6 +84,9 @@ struct ForwardedRequestExecutor: Sendable {
             // A transaction that has queued renews its lock with its next attempt. Counting from the start of its wait keeps the
             // queued transactions of a crashed coordinator from each blocking the key for the full lock time.
             let (start, holder) = (forwarded.beganAt, locking.holder)
+            let lockTime =
+                PlantedDefect.endlessLock.isPlanted
+                ? .seconds(3_600) : locking.span.lockTime(writeTimeout: writeTimeout)
             let end = (locking.act == .wait ? start : now.instant) + lockTime
             // The former primary may have granted the lock, and a second one here would hold up the commit of its holder.
             if findings == nil, !transaction.slots.allSatisfy(primaryState.confirmed.contains) {
@@ -96,7 +95,11 @@ struct ForwardedRequestExecutor: Sendable {
                 }
                 return refuse(locking, of: keys, at: now.instant)
             }
-            guard locks.take(keys, for: holder, waitingSince: start, until: end, at: now.instant) else {
+            guard
+                locks.take(
+                    keys, for: holder, waitingSince: start, until: end, isLong: locking.span.isLong,
+                    at: now.instant)
+            else {
                 return refuse(locking, of: keys, at: now.instant)
             }
         }

@@ -94,6 +94,9 @@ enum KeyOperation: Hashable, Sendable {
         if case .transaction(let transaction) = self { transaction.locking } else { nil }
     }
 
+    /// Whether it neither holds nor takes key locks, and so only needs its keys to be free.
+    var isLockless: Bool { locking.map { $0.act == .check } ?? true }
+
     /// Whether only members that support collections and key locks can execute it.
     var needsCollections: Bool {
         switch self {

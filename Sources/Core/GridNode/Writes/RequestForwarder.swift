@@ -90,6 +90,10 @@ struct RequestForwarder: ~Copyable {
     private static let longestPause = Duration.milliseconds(16)
     /// How much longer the forwarder waits for each byte of a request; this assumes 16 MB per second.
     private static let nanosecondsPerByte = 60
+    /// For how many write timeouts a request waits behind long key locks, which is longer than any of them lasts.
+    private static let timeoutsBehindLocks = 128
+    /// For how many write timeouts a commit is repeated that its primary refuses as late; other primaries have applied theirs.
+    private static let timeoutsOfCommit = 5
 
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
@@ -117,7 +121,14 @@ struct RequestForwarder: ~Copyable {
         if let deadline = forwarded.history.expiredDeadline.take() {
             try? replica.clock.observe(deadline, at: now.wall)
         }
+        if forwarded.lockTicket != nil, !keepsWaitingForLock(&forwarded, at: now) {
+            return .answer(forwarded, .decided(SlotTransaction.busyAnswer))
+        }
         guard now.instant < forwarded.endsAt else { return timeOut(forwarded) }
+        // Delay this node's departure: a large commit goes out part by part.
+        if !replica.acceptsRequests, forwarded.isForUser, forwarded.operation.locking?.releasesKeys == true {
+            replica.recentWrites.noteOverdue(until: now.instant + configuration.probeDelay * 2)
+        }
         let ownership = replica.ownership
         if forwarded.options.nearFloor != nil {
             if !forwarded.isForUser { return decideNearby(forwarded, under: ownership) }
@@ -187,6 +198,19 @@ struct RequestForwarder: ~Copyable {
             return pause(forwarded, at: now)
         }
         return send(forwarded, choice, route, over: &rpc, at: now)
+    }
+
+    /// Keeps a request from timing out behind a long lock; returns `false` if its sender has to be told that it is still waiting.
+    @inline(never)
+    private func keepsWaitingForLock(_ forwarded: inout ForwardedRequest, at now: Moment) -> Bool {
+        guard forwarded.operation.isLockless,
+            replica.locks.hasLongLock(onAnyOf: forwarded.operation.keys, at: now.instant)
+        else { return true }
+        forwarded.renewTimeout(upTo: configuration.writeTimeout * Self.timeoutsBehindLocks, at: now.instant)
+        let end = min(forwarded.endsAt, forwarded.beganAt + configuration.failoverTimeout)
+        return forwarded.isForUser
+            || now.instant + configuration.probeDelay < end
+                && !forwarded.isExpired(by: replica.clock, at: now.wall)
     }
 
     /// Whether a request waits for the placement that is due, because the primary has announced its departure or may have.
@@ -313,6 +337,11 @@ struct RequestForwarder: ~Copyable {
         var forwarded = sent.forwarded
         forwarded.history.peerClock = clock
         switch answer {
+        case .decided(SlotTransaction.busyAnswer, _)
+        where forwarded.isForUser && forwarded.operation.isLockless:
+            forwarded.renewTimeout(
+                upTo: configuration.writeTimeout * Self.timeoutsBehindLocks, at: now.instant)
+            return .route(forwarded)
         case .decided(let decided, var copies):
             guard forwarded.operation.isAnswered(by: decided) else { return timeOut(forwarded) }
             // A node that became an owner meanwhile did not ask for copies.
@@ -350,6 +379,9 @@ struct RequestForwarder: ~Copyable {
         case .again where forwarded.options.nearFloor != nil && !mayCatchUp(forwarded, at: now):
             forwarded.options.nearFloor = nil
             return .route(forwarded)
+        case .again where forwarded.operation.locking?.act == .commit:
+            forwarded.renewTimeout(upTo: configuration.writeTimeout * Self.timeoutsOfCommit, at: now.instant)
+            return .retry(forwarded, after: answer)
         case .again, .inDoubt:
             return .retry(forwarded, after: answer)
         case .postponed:

@@ -38,8 +38,10 @@ package enum CacheRequest: Hashable, Sendable {
     }
 
     /// Whether the request uses key locks, and so must bypass the gate, because requests in flight may be waiting for those locks.
-    package var usesLocks: Bool {
-        if case .transaction(let transaction, _) = self { transaction.locking != nil } else { false }
+    package var usesLocks: Bool { locking != nil }
+
+    package var locking: SlotTransaction.Locking? {
+        if case .transaction(let transaction, _) = self { transaction.locking } else { nil }
     }
 
     /// Whether the request may change something.

@@ -9,6 +9,10 @@
 ///
 /// If a primary postpones its part because the reads are large, all locks are released before the next attempt. The driver
 /// begins that with the size that it was told, once it has room for the answers.
+///
+/// The driver may answer a whole round with ``CacheAnswer/deferred`` instead of sending it: an attempt that has had to wait for
+/// admission, and a commit whose locks may run out before it arrives. The transaction then locks and validates again, in the second
+/// case for a longer ``LockSpan``.
 package struct CrossSlotTransaction: Sendable {
     package enum Outcome: Hashable, Sendable {
         /// What came of each step; `nil` when a requirement did not hold and nothing was done.
@@ -28,7 +32,7 @@ package struct CrossSlotTransaction: Sendable {
     package enum Aim: Hashable, Sendable {
         /// Lock the keys, and carry out the steps.
         case commit
-        /// Carry out the steps under locks that the holder took less than ``trustedTime(writeTimeout:)`` ago, and has read under.
+        /// Carry out the steps under locks that the holder has just taken, and has read under.
         case commitHeld
         /// Lock the keys, carry out the steps, which only read, and keep the locks for a later transaction of the same holder.
         case read
@@ -43,7 +47,7 @@ package struct CrossSlotTransaction: Sendable {
     private enum Phase: Sendable {
         case locking
         case waiting(part: Int)
-        /// The locks are being released after a postponement.
+        /// The locks are being released before the next attempt.
         case yielding
         case finishing
         /// Of a peek or a check.
@@ -53,7 +57,10 @@ package struct CrossSlotTransaction: Sendable {
 
     package static let maximumKeyCount = 131_072
 
+    /// How often the longest locks may run out before the transaction is refused.
     private static let maximumRestartCount = 3
+    /// How many waits there may be beyond one for each part; a wait that gains no part lasts for about a write timeout.
+    private static let maximumWaitCount = 128
 
     private let stepCount: Int
     private let holder: UInt64
@@ -63,14 +70,16 @@ package struct CrossSlotTransaction: Sendable {
     private var parts: [TransactionParts.Part] { division.all }
     private var phase = Phase.locking
     private var waitCount = 0
-    /// How often the reads have lost their locks.
+    private var span: LockSpan
+    private let longestSpan: LockSpan
+    /// How often locks of the longest span have run out.
     private var restartCount = 0
 
     /// `holder` names the locks, and is used by no other transaction meanwhile; those of `heldKeys` are released at the end, too.
     package init(
         requiring requirements: [SlotTransaction.Requirement], steps: [SlotTransaction.Step],
         heldKeys: [[UInt8]] = [], holder: UInt64, concern: WriteConcern, aim: Aim = .commit,
-        joining: SlotJoining? = nil
+        joining: SlotJoining? = nil, lockingFor shortestSpan: LockSpan = .usual
     ) {
         stepCount = steps.count
         self.holder = holder
@@ -78,21 +87,19 @@ package struct CrossSlotTransaction: Sendable {
         self.aim = aim == .readOnLocking && joining == nil ? .read : aim
         division = TransactionParts(
             requiring: requirements, steps: steps, heldKeys: heldKeys, joining: joining)
+        longestSpan = joining?.longestSpan ?? .usual
+        let needed = LockSpan(
+            keyCount: max(requirements.count, steps.count, heldKeys.count),
+            byteCount: steps.reduce(0) { $0 + $1.byteCount })
+        span = min(max(needed, shortestSpan), longestSpan)
     }
 
-    /// How long a key lock lasts; it ends early enough that a change which waits for it still meets the write timeout.
-    package static func lockTime(writeTimeout: Duration) -> Duration { writeTimeout * 2 / 3 }
-
-    /// How long after it has asked for locks a holder may rely on them without asking again.
-    ///
-    /// A commit that takes as long as everything before it still arrives in time.
-    package static func trustedTime(writeTimeout: Duration) -> Duration {
-        lockTime(writeTimeout: writeTimeout) / 2
-    }
+    /// Whether it is refused because even the longest locks have run out again and again.
+    package var hasOutlastedLocks: Bool { restartCount > Self.maximumRestartCount }
 
     /// Whether the last round has both locked and read the keys.
     ///
-    /// The reads are then atomic only if that round took less than ``trustedTime(writeTimeout:)``; otherwise the first lock may have
+    /// The reads are then atomic only if that round took less than ``LockSpan/trustedTime(writeTimeout:)``; otherwise the first lock may have
     /// timed out before the last was taken.
     package var hasReadOnLocking: Bool { aim == .readOnLocking }
 
@@ -105,7 +112,8 @@ package struct CrossSlotTransaction: Sendable {
         case .check: return ask(.check, in: .looking)
         case .commitHeld:
             aim = .commit
-            return finish()
+            // The holder did not know how much it would write when it took its locks.
+            return span.isLong ? begin() : finish()
         }
     }
 
@@ -114,6 +122,10 @@ package struct CrossSlotTransaction: Sendable {
 
     /// Takes the answers to the latest requests, in their order.
     package mutating func receive(_ answers: [CacheAnswer]) -> Progress {
+        if answers.first?.isDeferred == true {
+            if case .finishing = phase { return lengthenLocks() ?? begin() }
+            if case .locking = phase { return begin() }
+        }
         switch phase {
         case .locking, .looking, .waiting:
             let awaited: Int? = if case .waiting(let index) = phase { index } else { nil }
@@ -129,7 +141,7 @@ package struct CrossSlotTransaction: Sendable {
             return .ended(answers.lazy.compactMap(obstacle).first ?? .decided(results(of: answers)))
         case .waiting:
             // The queue for a busy key can be longer than a timeout. If the primary is silent instead, the next attempt shows that.
-            if case .failed(.timedOut) = answers[0] { return begin() }
+            if case .failed(.timedOut) = answers[0] { return resumeAfterLongWait() }
             return obstacle(answers[0]).map { release(then: $0) } ?? begin()
         case .yielding: return begin()
         case .finishing: return receiveResults(answers)
@@ -172,12 +184,28 @@ package struct CrossSlotTransaction: Sendable {
 
     private mutating func wait(for busy: Int, after answers: [CacheAnswer]) -> Progress {
         waitCount += 1
-        guard waitCount <= 64 + parts.count else {
+        guard waitCount <= Self.maximumWaitCount + parts.count else {
             return release(then: .refused(.overloaded(pending: waitCount, maximum: waitCount - 1)))
         }
         phase = .waiting(part: busy)
         let higher = (busy + 1..<parts.count).filter { answers[$0] != SlotTransaction.busyAnswer }
         return .ask([request(.wait, parts[busy])] + higher.map { request(.release, parts[$0]) })
+    }
+
+    private mutating func resumeAfterLongWait() -> Progress {
+        // Two transactions that order their parts by different placements can wait for each other. Usual locks have ended by now.
+        guard !span.isLong else { return ask(.release, in: .yielding) }
+        // A lock counts from the start of the wait, so a usual one would be over when its turn comes in such a queue.
+        span = min(span.doubled, longestSpan)
+        return begin()
+    }
+
+    /// Notes that the locks have not lasted long enough; returns the refusal if there are no longer ones to try.
+    private mutating func lengthenLocks() -> Progress? {
+        if span == longestSpan { restartCount += 1 }
+        span = min(span.doubled, longestSpan)
+        guard hasOutlastedLocks else { return nil }
+        return release(then: .refused(.overloaded(pending: restartCount, maximum: restartCount - 1)))
     }
 
     /// Why a part was not locked, if it was not.
@@ -189,11 +217,7 @@ package struct CrossSlotTransaction: Sendable {
     private mutating func receiveResults(_ answers: [CacheAnswer]) -> Progress {
         if let lost = answers.firstIndex(of: SlotTransaction.busyAnswer), !parts.contains(where: \.isChanging)
         {
-            restartCount += 1
-            guard restartCount <= Self.maximumRestartCount else {
-                return release(then: .refused(.overloaded(pending: restartCount, maximum: restartCount - 1)))
-            }
-            return wait(for: lost, after: answers)
+            return lengthenLocks() ?? wait(for: lost, after: answers)
         }
         for (part, answer) in zip(parts, answers) where !part.stepIndices.isEmpty {
             guard case .decided(.some) = answer else {
@@ -232,7 +256,7 @@ package struct CrossSlotTransaction: Sendable {
         _ act: SlotTransaction.Locking.Act?, _ part: TransactionParts.Part, mayDecline: Bool = false
     ) -> CacheRequest {
         .transaction(
-            division.transaction(act, of: part, holder: holder, mayDecline: mayDecline),
+            division.transaction(act, of: part, holder: holder, span: span, mayDecline: mayDecline),
             concern: act == .commit ? concern : .one)
     }
 }

@@ -152,8 +152,13 @@ package struct SlotTransaction: Hashable, Sendable {
         /// What will be read under the locks; if that is large, the primary postpones an attempt instead of taking them.
         package let previews: [Step]
         package let act: Act
+        /// How long the locks last, if the act takes any.
+        package let span: LockSpan
 
-        package init(_ act: Act, holder: UInt64, keys: [[UInt8]] = [], previews: [Step] = []) {
+        package init(
+            _ act: Act, holder: UInt64, keys: [[UInt8]] = [], previews: [Step] = [], span: LockSpan = .usual
+        ) {
+            self.span = act.takesLocks ? span : .usual
             self.previews = previews
             self.act = act
             self.holder = holder
@@ -174,6 +179,8 @@ package struct SlotTransaction: Hashable, Sendable {
     }
 
     /// The answer to an attempt to lock keys that another transaction has, and to reads whose locks have ended.
+    ///
+    /// A primary also gives it for any request that has waited for a long lock, and the entry node then sends that again.
     package static var busyAnswer: CacheAnswer { .failed(.overloaded(pending: 1, maximum: 0)) }
 
     /// See ``init(running:on:isReadOnly:)``.

@@ -8,8 +8,11 @@ package struct SlotJoining: Sendable {
 
     fileprivate let placement: PlacementTable
     fileprivate let maximumByteCount: Int
+    /// The longest locks that all members grant.
+    let longestSpan: LockSpan
 
-    package init(by placement: PlacementTable, maximumValueByteCount: Int) {
+    package init(by placement: PlacementTable, maximumValueByteCount: Int, longestSpan: LockSpan = .longest) {
+        self.longestSpan = longestSpan
         self.placement = placement
         maximumByteCount = min(1 << 20, maximumValueByteCount)
     }
@@ -56,12 +59,14 @@ package struct TransactionParts: Sendable {
 
     /// What a primary is asked to do with a part; without an `act` it only carries out the steps.
     package func transaction(
-        _ act: SlotTransaction.Locking.Act?, of part: Part, holder: UInt64, mayDecline: Bool = false
+        _ act: SlotTransaction.Locking.Act?, of part: Part, holder: UInt64, span: LockSpan = .usual,
+        mayDecline: Bool = false
     ) -> SlotTransaction {
         let locking = act.map { act in
             SlotTransaction.Locking(
                 act, holder: holder, keys: namedKeys(for: act, of: part, mayDecline: mayDecline),
-                previews: act == .attempt ? part.stepIndices.compactMap { steps[$0].preview } : [])
+                previews: act == .attempt ? part.stepIndices.compactMap { steps[$0].preview } : [], span: span
+            )
         }
         let hasSteps = locking?.takesSteps != false && !part.stepIndices.isEmpty
         return SlotTransaction(

@@ -31,11 +31,29 @@ struct Coordination: Sendable {
             }
         }
         return carryOut(
-            CrossSlotTransaction(
-                requiring: transaction.requirements, steps: transaction.steps,
-                holder: replica.locks.makeHolder(),
-                concern: client.writeConcern, joining: SlotJoining(at: replica)), for: client,
+            CrossSlotTransaction(transaction, client.writeConcern, at: replica), for: client,
             then: continuation)
+    }
+
+    /// Proceeds with a transaction over several slots of this node, under key locks if the slots move before it is executed.
+    ///
+    /// Returns `nil` for any other requests.
+    static func followingSlots(of requests: [CacheRequest], then continuation: @escaping CommandContinuation)
+        -> CommandOutcome?
+    {
+        guard requests.count == 1, case .transaction(let transaction, let concern) = requests[0],
+            transaction.slots.count > 1, transaction.locking == nil
+        else { return nil }
+        return .attempt(requests) { answers, client throws(CommandError) in
+            if case .failed(.notReady) = answers[0], let replica = client.facilities.replica {
+                return carryOut(CrossSlotTransaction(transaction, concern, at: replica), for: client) {
+                    steps, client throws(CommandError) in
+                    try continuation([.decided(steps)], &client)
+                }
+            }
+            if let error = CommandError(failuresOf: answers, isUpdate: transaction.isUpdate) { throw error }
+            return try continuation(answers, &client)
+        }
     }
 
     /// - Precondition: the transaction has keys.
@@ -72,10 +90,22 @@ struct Coordination: Sendable {
             case .ask(let requests): return next.ask(requests, at: client.facilities.lockTimer.now())
             case .ended(.decided(let steps)):
                 return try continuation(steps, next.transaction.hasReadOnLocking ? start : nil, &client)
+            case .ended(.refused) where next.transaction.hasOutlastedLocks:
+                throw CommandError(
+                    "BUSY the transaction takes longer than its keys can be locked; nothing was done. Split it, or try again later"
+                )
             case .ended(.refused(let failure)): throw CommandError(failure, isUpdate: false)
             case .ended(.torn(let failure)): throw .torn(by: failure)
             }
         }
+    }
+}
+
+extension CrossSlotTransaction {
+    fileprivate init(_ transaction: SlotTransaction, _ concern: WriteConcern, at replica: Replica) {
+        self.init(
+            requiring: transaction.requirements, steps: transaction.steps, holder: replica.locks.makeHolder(),
+            concern: concern, joining: SlotJoining(at: replica))
     }
 }
 

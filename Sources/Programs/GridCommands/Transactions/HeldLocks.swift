@@ -6,6 +6,7 @@ import GridReplication
 struct HeldLocks: Sendable {
     /// After a conflict a holder may add keys so many times in a row without releasing its locks, however long that takes.
     private static let uninterruptedGrowthCount = 3
+    private static let spanAfterConflict = LockSpan(factor: 8)
 
     /// The ID under which the keys are locked.
     let holder: UInt64
@@ -24,13 +25,16 @@ struct HeldLocks: Sendable {
     }
 
     /// The transaction that locks keys and reads them; unless it `isInOneRound`, its atomicity depends on no clock.
+    ///
+    /// Two rounds follow a conflict under locks, which may have run out, so they take longer ones.
     func reading(
         _ steps: [SlotTransaction.Step], requiring watched: [SlotTransaction.Requirement], isInOneRound: Bool,
         for client: borrowing ClientState
     ) -> CrossSlotTransaction {
         CrossSlotTransaction(
             requiring: watched, steps: steps, holder: holder, concern: .one,
-            aim: isInOneRound ? .readOnLocking : .read, joining: client.facilities.slotJoining)
+            aim: isInOneRound ? .readOnLocking : .read, joining: client.facilities.slotJoining,
+            lockingFor: isInOneRound ? .usual : Self.spanAfterConflict)
     }
 
     /// Notes when the keys were locked and read, if one round did both; returns whether the reads were atomic.

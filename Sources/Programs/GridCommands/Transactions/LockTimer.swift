@@ -11,7 +11,7 @@ package struct LockTimer: Sendable {
     /// Without a clock no time passes.
     package init(writeTimeout: Duration = .seconds(1), now: @escaping @Sendable () -> Instant = { .zero }) {
         self.now = now
-        trustedTime = CrossSlotTransaction.trustedTime(writeTimeout: writeTimeout)
+        trustedTime = LockSpan.usual.trustedTime(writeTimeout: writeTimeout)
     }
 
     /// Whether the locks that were asked for at `start` are still certain to be held.

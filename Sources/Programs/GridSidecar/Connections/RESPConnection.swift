@@ -93,7 +93,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     private var isMonitoring = false
     @safe @exclusivity(unchecked) private var ending: Ending?
     private var progress = ClientProgress()
-    private var locks = AskedLocks()
+    private lazy var locks = LockingCommand(on: plane, of: administration.node)
     @safe @exclusivity(unchecked) private var receivedByteCount = 0
     @safe @exclusivity(unchecked) private var countedCommandCount: UInt64 = 0
 
@@ -270,13 +270,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         feeds.close(after: session.stopListening(), unannounced: unannounced)
         tracking.take()?.end()
         blockedClient.take()?.end()
-        releaseLocks()
+        locks.end(isPending: true)
         countCommands()
-    }
-
-    private func releaseLocks() {
-        // The plane may be calling this connection just now.
-        for release in locks.releases { plane.loop.submit { self.plane.perform(release) { _ in } } }
     }
 
     // MARK: Supervision
@@ -372,7 +367,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         defer { if !session.wokenOutboxes.isEmpty { wakeOutboxes() } }
         followBudget()
         var needsNothing = false
-        while !needsNothing, !isAwaitingDrain, !session.isAwaitingAnswer {
+        while !needsNothing, !isAwaitingDrain || holdsLocks, !session.isAwaitingAnswer {
             if tracking != nil, !session.isWithinCommand { pushInvalidations() }
             let step = session.next(at: now, using: replica)
             if blockedClient != nil, !session.isBlocking { blockedClient.take()?.end() }
@@ -407,6 +402,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         if _slowPath(hasCommandValues), !session.hasRequestsUnderWay || !session.isWithinCommand {
             hasCommandValues = false
             commandValues.release()
+            if !session.isWithinCommand { locks.end() }
         }
         if _slowPath(ending != nil), endsNow() { return }
         if session.slice.isOver, !exchange(&hasYielded, with: true) { roster.yielded.append(self) }
@@ -426,6 +422,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         if !isAwaitingDrain { clearedUntil = now + StallAlarm.checkInterval }
         return true
     }
+
+    private var holdsLocks: Bool { @inline(never) get { session.isWithinCommand && locks.isUnderWay } }
 
     private func checkAgain() { clearedUntil = WallTime(milliseconds: 0) }
 
@@ -532,28 +530,32 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     }
 
     private func performAll(_ requests: [CacheRequest], at now: WallTime) {
-        let node = administration.node
+        hasCommandValues = true
+        guard locks.clears(requests) else { return locks.postpone(requests, then: resume) }
         let events = administration.facilities.keyEvents.watchesRequests ? session.events : nil
         for request in requests { administration.trackedKeys.note(request, at: now) }
         awaitedByteCount = requests.reduce(0) { $0 + $1.byteCount }
-        hasCommandValues = true
-        locks.note(requests)
         let command = session.commandCount
         commandValues.begin(requests, ofCommand: command)
         commandValues.add(byteCount: session.localReads.take(ofCommand: command))
         let reading = RequestGroup.Reading(
-            part: session.awaitedPart, maximumByteCount: maximumReplyByteCount, values: commandValues)
-        RequestGroup.perform(requests, reading, on: plane, of: node, at: now) { [self] answers in
+            part: session.awaitedPart, maximumByteCount: maximumReplyByteCount, values: commandValues,
+            locks: locks)
+        RequestGroup.perform(requests, reading, on: plane, of: administration.node, at: now) {
+            [self] answers in
             // Tracking clients and keyspace subscribers are notified of a change even if its writer has disconnected.
             note(requests, answers, as: events) { [self] in
                 awaitedByteCount = 0
-                // A lock may have been granted since the connection closed.
-                guard !isClosed else { return releaseLocks() }
-                guard !answers.contains(where: \.isOfShutdown) else { return end() }
-                session.resume(with: answers)
-                advance()
+                resume(with: answers)
             }
         }
+    }
+
+    private func resume(with answers: [CacheAnswer]) {
+        guard !isClosed else { return locks.end() }
+        guard !answers.contains(where: \.isOfShutdown) else { return end() }
+        session.resume(with: answers)
+        advance()
     }
 
     /// `completion` is called as soon as the subscribers of keyspace events can take more.

@@ -19,6 +19,7 @@ final class RequestGroup: @unchecked Sendable {
         /// Once the values exceed this, the remaining reads fail, because a command may name a long value a million times.
         let maximumByteCount: Int
         let values: CommandValues
+        let locks: LockingCommand
     }
 
     /// The most keys whose requests are started in one turn, and the most that are in flight together.
@@ -109,7 +110,9 @@ final class RequestGroup: @unchecked Sendable {
             }
         }
         isBeginning = false
-        if answeredCount == requests.count { completion(answers) }
+        guard answeredCount == requests.count else { return }
+        reading.locks.endRound()
+        completion(answers)
     }
 
     /// A transaction may read more than a reply holds, because a script need not return what it reads.
@@ -138,7 +141,9 @@ final class RequestGroup: @unchecked Sendable {
         }
         let size =
             requests[index].attemptsLocks ? reading.values.lockedReadSize(of: requests[index].key) : .unknown
+        let start = plane.loop.now
         plane.perform(requests[index], part: reading.part, size: size, admittedBy: admits) { [self] answer in
+            reading.locks.note(answer, to: requests[index], since: start)
             pendingKeyCount -= requests[index].keyCount
             receive(answer, at: index)
             // If the answer came synchronously, the running `beginMore()` continues by itself.
@@ -174,20 +179,8 @@ extension CacheRequest {
         if case .transaction(let transaction, _) = self { transaction.steps.count } else { 1 }
     }
 
-    fileprivate var attemptsLocks: Bool {
-        if case .transaction(let transaction, _) = self {
-            transaction.locking?.act == .attempt || transaction.locking?.act == .take
-        } else {
-            false
-        }
-    }
+    fileprivate var attemptsLocks: Bool { locking?.act == .attempt || locking?.act == .take }
 
     /// Whether it neither changes nor locks anything, so that it can be refused at any moment.
-    fileprivate var onlyReads: Bool {
-        if case .transaction(let transaction, _) = self, transaction.locking != nil {
-            false
-        } else {
-            !isUpdate
-        }
-    }
+    fileprivate var onlyReads: Bool { !usesLocks && !isUpdate }
 }
