@@ -44,9 +44,9 @@ final class TransactionGateTests {
         #expect(resumed == [32, 34])
     }
 
-    @Test("A transaction counts by its keys")
+    @Test("A large transaction takes half a window")
     func size() {
-        #expect(begin(10, attempts(at: [1, 2], keyCount: 120)).count(where: \.isGranted) == 2)
+        #expect(begin(10, attempts(at: [1, 2], keyCount: 1_000)).count(where: \.isGranted) == 2)
     }
 
     @Test("A slow primary gets fewer transactions, and holds up none that do not need it")
@@ -64,7 +64,7 @@ final class TransactionGateTests {
         #expect(gate.admit(attempts(at: [1, 3]), at: now + .milliseconds(300)).isGranted)
     }
 
-    @Test("Transactions that never end hold up the others for less than a timeout")
+    @Test("Transactions that never end hold up the others for at most ten timeouts")
     func silence() throws {
         _ = begin(33, attempts(at: [1, 2]))
 
@@ -72,7 +72,7 @@ final class TransactionGateTests {
         let second = try #require(gate.serve(at: first))
 
         #expect(resumed.isEmpty && gate.serve(at: second) == nil)
-        #expect(resumed == [32] && second == now + .milliseconds(400))
+        #expect(resumed == [32] && second == now + .seconds(10))
     }
 
     @Test("A gate that closes resumes everybody")

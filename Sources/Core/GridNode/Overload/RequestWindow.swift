@@ -77,11 +77,13 @@ struct RequestWindow {
     /// When an answer last was prompt.
     private var promptAt = Instant.zero
 
-    init(limit: Int, within bounds: ClosedRange<Int>, timeout: Duration) {
+    /// Unanswered work counts for one or two `reviewInterval`s, by default 40% of the timeout each.
+    init(limit: Int, within bounds: ClosedRange<Int>, timeout: Duration, reviewInterval: Duration? = nil) {
         precondition(bounds.contains(limit), "a limit of \(limit) is outside of \(bounds)")
         self.limit = limit
         self.bounds = bounds
-        (reviewInterval, delay) = (timeout / 10 * 4, Delay(timeout: timeout.wholeNanoseconds))
+        self.reviewInterval = reviewInterval ?? timeout / 10 * 4
+        delay = Delay(timeout: timeout.wholeNanoseconds)
     }
 
     /// Whether another request may begin, whatever it costs.

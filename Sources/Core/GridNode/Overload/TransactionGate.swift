@@ -50,8 +50,11 @@ package final class TransactionGate {
 
     /// So many keys cost as much as one further request.
     private static let keysPerRequest = 8
-    /// A large transaction has only some of its keys in flight at a time.
-    private static let maximumCost = 64
+    /// For how many write timeouts a transaction counts at least, if it does not end.
+    ///
+    /// A shorter time would admit transactions faster than a hot key at a distant primary serves them. Without any, those that wait
+    /// for buffers could wait for ever for one that has the buffers and waits here.
+    private static let countedTimeoutCount = 5
 
     /// Asks the driver to call ``serve(at:)`` soon, but not from within this closure.
     package var onDue: (() -> Void)?
@@ -67,7 +70,8 @@ package final class TransactionGate {
     package init(for configuration: DataPlaneConfiguration, planeCount: Int = 1) {
         emptyWindow = RequestWindow(
             limit: 32, within: 4...max(1_024 / planeCount, 128),
-            timeout: min(configuration.readTimeout, configuration.writeTimeout))
+            timeout: min(configuration.readTimeout, configuration.writeTimeout),
+            reviewInterval: configuration.writeTimeout * Self.countedTimeoutCount)
     }
 
     /// Keeps the lanes of the members that stay; the transactions in the other lanes still get their turns.
@@ -83,8 +87,7 @@ package final class TransactionGate {
             guard case .transaction(let part, _) = request, let lane = lane(of: part) else { continue }
             let index = admission.shares.firstIndex { $0.lane === lane } ?? admission.shares.count
             if index == admission.shares.count { admission.shares.append(Share(lane: lane)) }
-            let cost = admission.shares[index].cost + 1 + part.steps.count / Self.keysPerRequest
-            admission.shares[index].cost = min(cost, Self.maximumCost)
+            admission.shares[index].cost += 1 + part.steps.count / Self.keysPerRequest
         }
         admission.lane = narrowestLane(of: admission) { !$0.queue.isEmpty || !$0.window.hasRoom(at: now) }
         if admission.lane == nil { grant(admission, at: now) }
@@ -163,10 +166,13 @@ package final class TransactionGate {
     }
 
     private func grant(_ admission: Admission, at now: Instant) {
-        for share in admission.shares {
+        for (index, share) in admission.shares.enumerated() {
+            // A large transaction has only some of its keys in flight at a time, and leaves room for small ones.
+            let cost = min(share.cost, share.lane.window.limit / 2)
+            admission.shares[index].cost = cost
             // Asking makes the window count the cost in its present interval.
             _ = share.lane.window.hasRoom(at: now)
-            share.lane.window.begin(cost: share.cost)
+            share.lane.window.begin(cost: cost)
         }
         admission.beganAt = now
     }

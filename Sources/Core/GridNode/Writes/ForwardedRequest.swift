@@ -62,7 +62,7 @@ struct ForwardedRequest: Sendable {
         clock.stamp(at: wall) > options.deadline
     }
 
-    /// Begins the timeout of a user's request anew after a refusal by a live primary, until it has waited for `limit` in all.
+    /// Begins the timeout of a user's request anew while its primary answers, until it has waited for `limit` in all.
     ///
     /// The rules for an attempt with an unknown outcome, and for a disputed primary, rely on the first timeout.
     mutating func renewTimeout(upTo limit: Duration, at now: Instant) {

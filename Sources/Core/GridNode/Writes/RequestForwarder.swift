@@ -36,6 +36,9 @@ struct RequestForwarder: ~Copyable {
         /// Whether an unanswered attempt of an idempotent write, which needs no `doubt`, may have been executed.
         fileprivate var isRepeated = false
 
+        /// Whether the latest attempt has outlasted the write timeout, after which no stand-in can tell whether it was executed.
+        fileprivate var isOverdue = false
+
         /// Whether a member has denied being the primary.
         fileprivate var isDisputed = false
 
@@ -58,7 +61,7 @@ struct RequestForwarder: ~Copyable {
     }
 
     struct Sent: Sendable {
-        let forwarded: ForwardedRequest
+        var forwarded: ForwardedRequest
         let ownership: Ownership
         let node: UInt16
         let request: PeerRequest.Key
@@ -92,8 +95,8 @@ struct RequestForwarder: ~Copyable {
     private static let nanosecondsPerByte = 60
     /// For how many write timeouts a request waits behind long key locks, which is longer than any of them lasts.
     private static let timeoutsBehindLocks = 128
-    /// For how many write timeouts a commit is repeated that its primary refuses as late; other primaries have applied theirs.
-    private static let timeoutsOfCommit = 5
+    /// For how many write timeouts a part of a transaction waits for a busy primary; the others may have committed theirs.
+    private static let timeoutsOfPart = 10
 
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
@@ -380,7 +383,7 @@ struct RequestForwarder: ~Copyable {
             forwarded.options.nearFloor = nil
             return .route(forwarded)
         case .again where forwarded.operation.locking?.act == .commit:
-            forwarded.renewTimeout(upTo: configuration.writeTimeout * Self.timeoutsOfCommit, at: now.instant)
+            forwarded.renewTimeout(upTo: configuration.writeTimeout * Self.timeoutsOfPart, at: now.instant)
             return .retry(forwarded, after: answer)
         case .again, .inDoubt:
             return .retry(forwarded, after: answer)
@@ -509,6 +512,7 @@ struct RequestForwarder: ~Copyable {
     ) -> ForwardingStep? {
         let (ownership, address) = (route.ownership, route.ownership.addresses[Int(choice.node)])
         forwarded.history.target = ownership.table.members[Int(choice.node)].id
+        forwarded.history.isOverdue = false
         let dialect = ForwardingDialect(of: choice.node, in: ownership, over: rpc)
         let isInDoubt = forwarded.history.doubt(inheriting: forwarded.options) != nil
         if let refusal = dialect.refusal(
@@ -616,6 +620,15 @@ struct RequestForwarder: ~Copyable {
     private mutating func supervise(_ sent: Sent, _ key: Key, over rpc: inout PeerRPC, at now: Moment)
         -> ForwardingStep?
     {
+        var sent = sent
+        if sent.forwarded.endsAt <= now.instant, !sent.forwarded.operation.isLockless,
+            !rpc.isSilent(sent.ownership.addresses[Int(sent.node)], at: now)
+        {
+            sent.forwarded.renewTimeout(
+                upTo: configuration.writeTimeout * Self.timeoutsOfPart, at: now.instant)
+            sent.forwarded.history.isOverdue = true
+            attempts[key] = .sent(sent)
+        }
         guard now.instant < sent.forwarded.endsAt else {
             attempts.remove(key)
             rpc.take(sent.request)
@@ -662,7 +675,8 @@ struct RequestForwarder: ~Copyable {
             return forwarded
         }
         let suspect = OriginTag(of: sent.ownership.table.members[Int(sent.node)].id)
-        guard sent.dialect.hasTerms, sent.node == sent.ownership.ordering.primary(of: forwarded.slot),
+        guard sent.dialect.hasTerms, !forwarded.history.isOverdue,
+            sent.node == sent.ownership.ordering.primary(of: forwarded.slot),
             forwarded.history.doubt(inheriting: forwarded.options)?.suspect ?? suspect == suspect
         else { return nil }
         forwarded.history.doubt =

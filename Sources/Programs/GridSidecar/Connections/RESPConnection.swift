@@ -400,9 +400,9 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         if tracking != nil, !session.isWithinCommand { pushInvalidations() }
         isAdvancing = false
         if _slowPath(hasCommandValues), !session.hasRequestsUnderWay || !session.isWithinCommand {
-            hasCommandValues = false
+            hasCommandValues = holdsLocks && !session.isBlocking
             commandValues.release()
-            if !session.isWithinCommand { locks.end() }
+            if !hasCommandValues { locks.end() }
         }
         if _slowPath(ending != nil), endsNow() { return }
         if session.slice.isOver, !exchange(&hasYielded, with: true) { roster.yielded.append(self) }
