@@ -14,16 +14,7 @@ import Testing
 @Suite("Data planes: a slot gets another primary")
 struct TakeoverTests {
     private let cluster = PlaneCluster(4) { $0.batchWindow = .milliseconds(100) }
-    private let key: [UInt8] = {
-        let tables = [3, 4].map { makeOwnership(local: 0, count: $0).table }
-        for number in 0..<10_000 {
-            let key = bytes("key-\(number)")
-            if tables.map({ Array($0.owners(of: KeySlot(of: key.span))) }) == [[0, 1], [3, 0]] {
-                return key
-            }
-        }
-        fatalError("no key goes from node 0 to node 3")
-    }()
+    private let key = joinKey(from: [0, 1], to: [3, 0])
 
     init() {
         for number in 0..<3 {

@@ -160,6 +160,11 @@ package final class Ownership: Sendable {
         return isEvicting || !formerOwners.contains { table.owns($0, slot) }
     }
 
+    /// Whether this node owned the slot until the latest change.
+    func ownedBefore(_ slot: KeySlot) -> Bool {
+        localIndex != nil && former.table.owners(of: slot).contains { former.indexes[Int($0)] == localIndex }
+    }
+
     /// The outbox of a member; `nil` for this node and for a member that is not in the table.
     func outbox(of member: NodeID) -> Outbox? { table.index(of: member).flatMap { outboxes[Int($0)] } }
 

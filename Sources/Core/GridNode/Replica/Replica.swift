@@ -83,7 +83,7 @@ package final class Replica: Sendable {
         copyHolders = CopyHolders(beside: store)
         recentWrites = RecentWrites(memoryLimitInBytes: store.memoryLimitInBytes)
         self.readsFromPrimary = readsFromPrimary
-        readable = readsFromPrimary ? primaryState.confirmed : slots.owned
+        readable = readsFromPrimary ? primaryState.upToDate : slots.owned
         origin = OriginTag(of: node)
         locks = KeyLocks(origin: origin)
         (changeWatch, waits) = (ChangeWatch(for: audience), KeyWaits(for: audience))

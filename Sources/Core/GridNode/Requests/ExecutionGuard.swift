@@ -10,12 +10,16 @@ struct ExecutionGuard {
     /// How a request depends on the entry.
     enum Access {
         case read
+        /// A read on which a change will depend, so that it must find what a change would.
+        case orderedRead
         /// A read in a transaction, which waits for key locks and flushes.
         case isolatedRead
         case blindWrite
         case conditionalWrite
 
         var isWrite: Bool { self == .blindWrite || self == .conditionalWrite }
+
+        var passesLocks: Bool { @inline(__always) get { self == .read || self == .orderedRead } }
     }
 
     /// Why the request cannot be executed now; if several apply, the first case counts.
@@ -24,7 +28,7 @@ struct ExecutionGuard {
         case again
         /// A transaction over several primaries has locked the key.
         case locked
-        /// The slot is not confirmed; see ``PrimaryState``.
+        /// The slot is not confirmed or, for a plain read, not up to date; see ``PrimaryState``.
         case unconfirmed
         /// The outcome depends on an entry that may have been evicted here.
         case evicted
@@ -71,7 +75,7 @@ struct ExecutionGuard {
         to access: Access, ofKey key: Span<UInt8>, in slot: KeySlot, held: Version? = nil,
         lacksEntry: Bool = false, at replica: Replica
     ) -> Obstacle? {
-        if access != .read, !replica.noteAttempt(onKey: key), isOrdered { return .again }
+        if !access.passesLocks, !replica.noteAttempt(onKey: key), isOrdered { return .again }
         if deadline.packed != .max, access.isWrite, replica.clock.latest >= deadline,
             !PlantedDefect.lateOrder.isPlanted
         {
@@ -81,7 +85,7 @@ struct ExecutionGuard {
         if access == .conditionalWrite || access == .isolatedRead, replica.primaryState.isHeld(at: now) {
             return .again
         }
-        if access != .read, _slowPath(!replica.locks.isEmpty),
+        if !access.passesLocks, _slowPath(!replica.locks.isEmpty),
             lockHolder != 0 || !PlantedDefect.ignoredLock.isPlanted,
             replica.locks.blocks(key, against: lockHolder, at: now)
         {
@@ -91,7 +95,10 @@ struct ExecutionGuard {
             let hasLostEntry = lacksEntry && findings.expectedKeys.contains([UInt8](copying: key))
             guard replica.primaryState.goes(by: findings.ownership), !hasLostEntry else { return .again }
         } else {
-            guard replica.primaryState.confirmed.contains(slot) else { return .unconfirmed }
+            let isAllowed =
+                access == .read && !lacksEntry
+                ? replica.primaryState.upToDate.contains(slot) : replica.primaryState.confirmed.contains(slot)
+            guard isAllowed else { return .unconfirmed }
             if lacksEntry, !replica.slots.isAlone, !PlantedDefect.trustedMiss.isPlanted { return .evicted }
         }
         return recovery?.checkAttempts(access, ofKey: key, held: held, at: replica, now)

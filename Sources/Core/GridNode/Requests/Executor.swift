@@ -242,7 +242,8 @@ package struct Executor: Sendable {
             guard replica.noteAttempt(onKey: key) else { return .obstructed(.again) }
             isOrdered = true
         }
-        if let obstacle = executionGuard.obstacle(to: .read, ofKey: key, in: slot, at: replica) {
+        let access: ExecutionGuard.Access = isOrdered ? .orderedRead : .read
+        if let obstacle = executionGuard.obstacle(to: access, ofKey: key, in: slot, at: replica) {
             return .obstructed(obstacle)
         }
         // Read before the store, so that an entry which a handoff delivers in between is not reported as missing.
@@ -270,7 +271,7 @@ package struct Executor: Sendable {
             isOrdered
             && replica.losses.mayHide(key, heldAs: isHeld ? held : nil, in: slot, of: store)
         if let obstacle = executionGuard.obstacle(
-            to: .read, ofKey: key, in: slot, lacksEntry: lacksEntry, at: replica)
+            to: access, ofKey: key, in: slot, lacksEntry: lacksEntry, at: replica)
         {
             return .obstructed(obstacle)
         }
@@ -352,7 +353,11 @@ package struct Executor: Sendable {
         _ key: Span<UInt8>, in slot: KeySlot, isOrdered: Bool, isWrite: Bool, _ replica: Replica,
         at wall: WallTime
     ) -> Bool {
-        (isOrdered ? replica.primaryState.confirmed.contains(slot) : replica.owns(slot))
+        (!isOrdered
+            ? replica.owns(slot)
+            : isWrite
+                ? replica.primaryState.confirmed.contains(slot)
+                : replica.primaryState.upToDate.contains(slot))
             && Replica.isValid(keyByteCount: key.count)
             && (!isWrite || _fastPath(!replica.backPressure.isPossible(at: wall))
                 || replica.backPressure.percentage(in: slot, replica.ownership, at: wall) == 0)

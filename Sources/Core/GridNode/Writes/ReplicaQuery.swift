@@ -281,6 +281,11 @@ struct ReplicaQuery: ~Copyable {
             if case .copying(let answer) = poll.reason { return .answer(poll.forwarded, .decided(answer)) }
             return .answer(poll.forwarded, .timedOut(silent: silent))
         }
+        // The query ends, and the request is executed, before this is due again.
+        if poll.reason == .standIn {
+            replica.primaryState.noteStandIn(
+                until: replica.clock.stamp(at: now.wall).wall + configuration.probeDelay)
+        }
         let age = now.instant.elapsed(since: poll.beganAt)
         var round = poll.round
         round.advance(

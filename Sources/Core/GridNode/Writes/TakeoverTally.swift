@@ -74,14 +74,14 @@ struct TakeoverTally: Sendable {
             delivered: delivered)
     }
 
-    /// Confirms primary slots in which no other member has leftovers, if the watermarks allow it.
+    /// Confirms primary slots in which no other member has anything that forbids this use, if the watermarks allow it.
     ///
     /// - Precondition: all members that can hold entries have answered.
-    func confirm(free slots: SlotSet, at replica: Replica) {
+    func confirm(free slots: SlotSet, for use: PrimaryState.Use, at replica: Replica) {
         guard isAgreed else { return }
         let vetoes = Vetoes(replica: replica)
         let unvetoed = vetoes.mayHaveAny ? SlotSet(slots.sorted.filter { !vetoes.hasVeto(in: $0) }) : slots
-        replica.primaryState.confirm(unvetoed, by: ownership, delivered: delivered)
+        replica.primaryState.confirm(unvetoed, for: use, by: ownership, delivered: delivered)
     }
 
     private var isAgreed: Bool { dispute == nil && isPlacedAlike && placedAt <= delivered }

@@ -337,6 +337,11 @@ struct WriteCoordinator: ~Copyable {
                 guard isPrimary || ownership.owns(forwarded.slot) && !forwarded.hasSeveralSlots else {
                     return .retry(forwarded, after: .notPrimary)
                 }
+                if isPrimary, reason == .takeover, forwarded.operation.access == .read,
+                    !replica.primaryState.upToDate.contains(forwarded.slot)
+                {
+                    replica.primaryState.noteDelayedRead(at: now.instant)
+                }
                 return poll.begin(
                     forwarded, because: isPrimary ? reason : .standIn, under: ownership, over: &rpc, at: now)
             case .refused(let answer):

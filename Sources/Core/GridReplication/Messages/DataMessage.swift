@@ -194,6 +194,8 @@ package enum DataKind {
     /// The set of slots that the sender wants to confirm as their primary.
     package static let slotClaim: UInt8 = 100
     /// The answer to that: a ``Watermark``, and the set of those slots in which the member has key locks, vetoes or stray entries.
+    ///
+    /// A stamp in 64 bits and another set may follow: the member has delivered its changes up to that stamp, except in those slots.
     package static let slotClaimAnswer: UInt8 = 101
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.

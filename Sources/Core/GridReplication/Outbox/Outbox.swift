@@ -423,6 +423,16 @@ package final class Outbox: Sendable {
         return (record.delivered, record.compared)
     }
 
+    /// The first stamp of ``watermark(at:_:)`` for the changed keys alone; it says nothing of the ``owedSlots``.
+    package func keysDelivered(at now: HybridTimestamp, _ writes: DirectWrites) -> HybridTimestamp {
+        state.withLock { $0.keysDelivered(at: now, writes) }
+    }
+
+    /// The slots that have yet to be compared or delivered; the `later` ones wait for a ``RepairReason/laterHandoff``.
+    package var owedSlots: (first: SlotSet, later: SlotSet) {
+        state.withLock { ($0.dueSlots, $0.slots[.laterHandoff]) }
+    }
+
     /// Queues `slots`, which are all that both own, for a comparison, unless such a comparison was queued after `stamp` already.
     ///
     /// `now` is the latest stamp.

@@ -83,6 +83,8 @@ struct OutboxState: Sendable {
     private var renumberedBelow: UInt64 = 0
     var lag = LagDistribution()
     var record = DeliveryRecord()
+    /// The record of the changed keys alone, regardless of slots.
+    private var keyRecord = DeliveryRecord()
     /// Whether the next flush is to happen without waiting for the batch window.
     var isExpedited = false
     /// The ``overflowCount`` when no slot was last left to repair.
@@ -225,16 +227,26 @@ struct OutboxState: Sendable {
     mutating func missingSlots(includingHandoffs: Bool) -> SlotSet {
         guard includingHandoffs || !overflowed.isEmpty else { return SlotSet() }
         var (unfinished, handoffs) = (slots.unfinished, slots.handoffs)
-        func note(_ slot: KeySlot, isHandoff: Bool) {
+        forEachSlotBeingSent { slot, isHandoff in
             unfinished.insert(slot)
             if isHandoff { handoffs.insert(slot) }
         }
-        deliveries.forEachSlot(note)
-        for case .slot(let delivery, _, _)? in flights.flatMap(\.items) + [scan] {
-            note(delivery.slot, isHandoff: delivery.isHandoff)
-        }
         overflowed = overflowed.intersection(unfinished)
         return includingHandoffs ? overflowed.union(handoffs) : overflowed
+    }
+
+    /// The slots that have yet to be compared or delivered, apart from those that only wait for a later handoff.
+    var dueSlots: SlotSet {
+        var due = slots.due
+        forEachSlotBeingSent { slot, _ in due.insert(slot) }
+        return due
+    }
+
+    private func forEachSlotBeingSent(_ body: (KeySlot, _ isHandoff: Bool) -> Void) {
+        deliveries.forEachSlot(body)
+        for case .slot(let delivery, _, _)? in flights.flatMap(\.items) + [scan] {
+            body(delivery.slot, delivery.isHandoff)
+        }
     }
 
     /// How many entries that comparisons have named wait to be sent.
@@ -365,6 +377,13 @@ struct OutboxState: Sendable {
         noteWaiter()
         record.advance(to: now, writes, mark: mark, frontier: frontier)
         return record
+    }
+
+    /// Up to which stamp the owner has received the changed keys, as of `now`.
+    mutating func keysDelivered(at now: HybridTimestamp, _ writes: DirectWrites) -> HybridTimestamp {
+        noteWaiter()
+        keyRecord.advance(to: now, writes, mark: mark, frontier: keyFrontier)
+        return keyRecord.delivered
     }
 
     // MARK: Taking

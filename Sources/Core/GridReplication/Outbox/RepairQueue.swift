@@ -76,6 +76,9 @@ struct RepairQueue: Sendable {
     /// The slots that wait for a handoff or a repair, or are being compared for any reason.
     var unfinished: SlotSet { undelivered.union(current.slots) }
 
+    /// The slots that are being compared, or wait for a comparison other than that of a later handoff.
+    var due: SlotSet { self[.handoff].union(self[.repair]).union(self[.doubt]).union(current.slots) }
+
     mutating func insert(_ slot: KeySlot, for reason: RepairReason) { self[reason].insert(slot) }
 
     mutating func insert(_ slots: SlotSet, for reason: RepairReason) { self[reason].formUnion(slots) }
