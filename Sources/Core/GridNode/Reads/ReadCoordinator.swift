@@ -27,8 +27,8 @@ struct ReadCoordinator: ~Copyable {
         var ownWrite: Version?
         /// Whether the primary has failed to answer, so that any owner may; the read is then a miss if `ownWrite` was evicted.
         var isDegraded = false
-        /// Whether only the primary is sure to have a recent write of this node.
-        var followsOwnWrite = false
+        /// Whether only the primary is sure to have a write that the read must see, such as a recent one of this node.
+        var needsPrimary = false
         /// Whether the read inspects the copy of one owner for an operator, and so also reports a deleted entry.
         var isInspection = false
         /// Whether the owner is to send an invalidation when the key changes.
@@ -46,8 +46,8 @@ struct ReadCoordinator: ~Copyable {
             ownWrite = writes.exactVersion(ofKey: key.span, fingerprint, at: replica, wall)
             switch writes.requirement(ofKey: key.span, fingerprint, at: replica, wall) {
             case .nothing: break
-            case .atLeast(let version): followsOwnWrite = version != ownWrite
-            case .primary: followsOwnWrite = true
+            case .atLeast(let version): needsPrimary = version != ownWrite
+            case .primary: needsPrimary = true
             }
         }
     }
@@ -91,6 +91,8 @@ struct ReadCoordinator: ~Copyable {
         case askStrangers
         /// Checks whether the primary is silent.
         case supervisePrimary
+        /// Asks the primary, whose connection had no room.
+        case askPrimary(UInt16)
         /// Restarts a read whose owners have left, once there was time to place the slots anew.
         case beginAgain
     }
@@ -167,8 +169,9 @@ struct ReadCoordinator: ~Copyable {
         perform(first, of: key, over: &rpc, at: now)
     }
 
-    /// Begins a read that the primary has not answered: any owner may now.
-    mutating func begin(degraded forwarded: ForwardedRequest, over rpc: inout PeerRPC, at now: Moment) {
+    /// Begins a read that the primary has not answered.
+    mutating func begin(degraded: DegradedRead, over rpc: inout PeerRPC, at now: Moment) {
+        let forwarded = degraded.forwarded
         guard case .user(let id) = forwarded.client else { return }
         let ownership = replica.ownership
         let primary = ownership.table.primary(of: forwarded.slot).map { ownership.addresses[Int($0)] }
@@ -185,7 +188,7 @@ struct ReadCoordinator: ~Copyable {
         }
         let query = Query(
             id: id, key: forwarded.operation.key, part: forwarded.options.part, ownWrite: written,
-            isDegraded: true,
+            isDegraded: true, needsPrimary: degraded.needsPrimary,
             wantsInvalidation: forwarded.options.wantsInvalidation, size: forwarded.size,
             trace: forwarded.trace)
         begin(query, under: ownership, until: forwarded.endsAt, avoiding: avoided, over: &rpc, at: now)
@@ -265,6 +268,9 @@ struct ReadCoordinator: ~Copyable {
             case .hurry: advance(key, over: &rpc, at: now) { $0.hedge() }
             case .askStrangers: askStrangers(of: key, over: &rpc, at: now)
             case .supervisePrimary: supervisePrimary(of: key, over: &rpc, at: now)
+            case .askPrimary(let node):
+                guard reads.read(key, { $0.operation?.awaitedNodes.contains(node) }) == true else { continue }
+                perform(.ask([node]), of: key, over: &rpc, at: now)
             case .beginAgain: beginAgain(key, over: &rpc, at: now)
             case .expire:
                 guard let read = reads[key], let progress = read.operation?.progress else { continue }
@@ -312,7 +318,7 @@ struct ReadCoordinator: ~Copyable {
         }
         // A majority need not include the only owner that is sure to have every acknowledged write.
         let needsPrimary =
-            read.query.followsOwnWrite
+            read.query.needsPrimary
             || replica.readsFromPrimary && (required > 1 || read.query.floor != nil)
         let primary = (needsPrimary ? ownership.ordering.primary(of: slot) : nil).flatMap {
             rpc.isSilent(ownership.addresses[Int($0)], at: now) ? nil : $0
@@ -361,6 +367,10 @@ struct ReadCoordinator: ~Copyable {
                 if let request {
                     rpc.zone(at: ownership.addresses[Int(node)])?.count(readCount: 1, writeCount: 0)
                     _ = reads.update(key) { $0.requests.append(request) }
+                } else if reads.read(key, { $0.operation?.missingOwner == node }) == true,
+                    rpc.mayAnswer(ownership.addresses[Int(node)], at: now)
+                {
+                    timetable.add((key, .askPrimary(node)), at: now.instant + configuration.probeDelay / 10)
                 } else {
                     fail(node, for: key, over: &rpc, at: now)
                 }

@@ -39,6 +39,8 @@ struct ReplicaQuery: ~Copyable {
         var holders: [(key: [UInt8], node: UInt16)] = []
         /// The keys whose entries may be borrowed, and which another request can therefore evict again before this one executes.
         var expectedKeys: [[UInt8]] = []
+        /// Whether the query has ignored an outdated value, which its holder would still hand to a reader.
+        var hasVetoedCopy = false
     }
 
     struct Poll: Sendable {
@@ -278,7 +280,9 @@ struct ReplicaQuery: ~Copyable {
         guard now.instant < poll.forwarded.endsAt else {
             let silent = poll.round.ownership.nodes(poll.round.waitingNodes)
             abandon(key, over: &rpc)
-            if case .copying(let answer) = poll.reason { return .answer(poll.forwarded, .decided(answer)) }
+            if case .copying(let answer) = poll.reason, readsBack(answer, of: poll.forwarded.operation) {
+                return .answer(poll.forwarded, .decided(answer))
+            }
             return .answer(poll.forwarded, .timedOut(silent: silent))
         }
         // The query ends, and the request is executed, before this is due again.
@@ -289,7 +293,7 @@ struct ReplicaQuery: ~Copyable {
         let age = now.instant.elapsed(since: poll.beganAt)
         var round = poll.round
         round.advance(
-            isOverdue: age >= configuration.probeDelay, patience: patience(of: poll, at: now.instant),
+            isOverdue: age >= configuration.probeDelay, patience: patience(of: poll, at: now),
             over: &rpc, at: now
         ) { node, rpc in
             poll.ask(node, for: key, over: &rpc, at: now)
@@ -315,12 +319,31 @@ struct ReplicaQuery: ~Copyable {
     ///
     /// In a takeover that may be the former primary, which holds changes that it has yet to replicate. It may even go on executing
     /// them: a member that is computing a placement accepts no connection, so it is silent for a joiner alone. The wait outlasts the
-    /// time for which members may disagree, but leaves the request the time to finish.
-    private func patience(of poll: Poll, at now: Instant) -> Duration {
-        guard poll.reason == .takeover, !poll.forwarded.operation.isPlainRead,
-            now + configuration.longestRoundTrip * 2 < poll.forwarded.endsAt
-        else { return .zero }
-        return configuration.writeTimeout / 10 * 7
+    /// time for which members may disagree, but leaves a change the time to finish. A plain read has less time than that. So it
+    /// waits only for the former primary, just after the placement, and then times out sooner than return an older value.
+    private func patience(of poll: Poll, at now: Moment) -> Duration {
+        guard poll.reason == .takeover else { return .zero }
+        let (forwarded, ownership) = (poll.forwarded, poll.round.ownership)
+        let waits =
+            forwarded.operation.isPlainRead
+            ? now.wall < ownership.placedAt.wall + configuration.writeTimeout * 2
+                && ownership.predecessors(in: forwarded.slot).first.map(poll.round.waitingNodes.contains)
+                    == true
+            : now.instant + configuration.longestRoundTrip * 2 < forwarded.endsAt
+        return waits ? configuration.writeTimeout / 10 * 7 : .zero
+    }
+
+    /// Whether this node's readers see the writes that `answer` reports, although their copies could not be fetched in time.
+    private func readsBack(_ answer: CacheAnswer, of operation: KeyOperation) -> Bool {
+        replica.readsFromPrimary
+            || (0..<operation.stepCount).allSatisfy { step in
+                guard let key = operation.update(atStep: step)?.key,
+                    let version = answer.version(atStep: step),
+                    replica.owns(KeySlot(of: key.span))
+                else { return true }
+                return replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version ?? .least
+                    >= version
+            }
     }
 
     /// Whether the query waits for a silent respondent on behalf of a write whose deadline has passed.
@@ -391,6 +414,7 @@ struct ReplicaQuery: ~Copyable {
             poll.tally.confirm(forwarded.slots, at: replica)
         }
         var findings = poll.findings
+        findings.hasVetoedCopy = poll.queryResults.contains(where: \.hasVetoedCopy)
         findings.expectedKeys = zip(poll.queryRequests, poll.queryResults).filter {
             replica.slots.isIncomplete(KeySlot(of: $0.key.span))
                 && ($1.newest?.entry?.metadata.isLive(at: now.wall) ?? ($0.known?.standsForLoss == false))

@@ -45,6 +45,9 @@ struct ReplicaQueryResults: Sendable {
     /// The asker's own version, if it is vetoed and has to be discarded.
     var outdatedKnown: Version? { known.flatMap { newest == nil && isVetoed($0) ? $0 : nil } }
 
+    /// Whether a respondent holds a value that a veto rules out.
+    var hasVetoedCopy: Bool { copies.contains { isVetoed($0.version) } }
+
     func isHeld(_ version: Version, by node: UInt16) -> Bool {
         copies.contains { $0.node == node && $0.version == version }
     }

@@ -40,7 +40,7 @@ struct WriteCoordinator: ~Copyable {
     private var divided = DividedRequests()
     private var paced = Timetable<Paced>()
     /// Reads of users that the primary has not answered.
-    private var degradedReads: [ForwardedRequest] = []
+    private var degradedReads: [DegradedRead] = []
 
     init(replica: Replica, plane: Int, configuration: DataPlaneConfiguration) {
         lockWaits = LockWaits(for: replica.locks, plane: plane, interval: configuration.probeDelay)
@@ -68,8 +68,8 @@ struct WriteCoordinator: ~Copyable {
         }
     }
 
-    /// Returns a read that the primary has not answered, and that the ``ReadCoordinator`` must now send to any owner.
-    mutating func takeDegradedRead() -> ForwardedRequest? { degradedReads.popLast() }
+    /// Returns a read that the primary has not answered, and that the ``ReadCoordinator`` must now send to the owners.
+    mutating func takeDegradedRead() -> DegradedRead? { degradedReads.popLast() }
 
     // MARK: Events
 
@@ -330,6 +330,8 @@ struct WriteCoordinator: ~Copyable {
             case .made(let applied):
                 poll.releaseFormerLocks(of: forwarded, over: &rpc, at: now)
                 return try spread(applied, of: forwarded, after: findings, over: &rpc, at: now)
+            case .read(.unsettled) where isMissFinal(of: forwarded, after: findings):
+                return .pace(forwarded, .read(nil, marks: []))
             case .read(let answer):
                 return .pace(forwarded, answer)
             case .needs(let reason):
@@ -353,6 +355,16 @@ struct WriteCoordinator: ~Copyable {
         } catch {
             return .answer(forwarded, .decided(.failed(error)))
         }
+    }
+
+    /// Whether the primary reports a miss in a slot that it has not synced, instead of leaving the read to the other members.
+    ///
+    /// It does once a change may have been evicted. The others may still hold the value before it, and a read knows no ``Vetoes``.
+    private func isMissFinal(of forwarded: ForwardedRequest, after findings: ReplicaQuery.Findings?) -> Bool {
+        guard forwarded.options.nearFloor == nil else { return false }
+        let (vetoes, slot) = (Vetoes(replica: replica), forwarded.slot)
+        return findings?.hasVetoedCopy == true || vetoes.stamp(in: slot) != 0
+            || vetoes.veto(ofKey: forwarded.operation.key, in: slot, asksOwnersOnly: false) != 0
     }
 
     /// Replicates the writes that this node has just executed.
@@ -422,8 +434,11 @@ struct WriteCoordinator: ~Copyable {
             }
             var told = AnswerAdoption(replica: replica).adopt(
                 answer, of: forwarded, isDecidedHere: isDecidedHere, at: now.wall)
-            if case .failed = told, forwarded.operation.isPlainRead, now.instant < forwarded.endsAt {
-                told = nil
+            if case .failed(let failure) = told, forwarded.operation.isPlainRead,
+                now.instant < forwarded.endsAt
+            {
+                // A primary that reports a timeout has waited for a member that may hold a newer value than all owners.
+                if case .timedOut = failure {} else { told = nil }
             }
             if forwarded.operation.isPlainRead, case .read(let form, _, _, _) = answer,
                 now.instant < forwarded.endsAt,
@@ -436,7 +451,9 @@ struct WriteCoordinator: ~Copyable {
                 told = nil
             }
             guard let told else {
-                if case .read = forwarded.operation { return degradedReads.append(forwarded) }
+                if case .read = forwarded.operation {
+                    return degradedReads.append(DegradedRead(forwarded, after: answer))
+                }
                 preconditionFailure("the change of a user ended with \(answer)")
             }
             guard let companions = forwarded.companions else {
