@@ -9,7 +9,8 @@ extension GridCache.Options {
     ///
     /// Environment variables such as `GRIDCACHE_SEED_ADDRS` override the file, and `${NAME}` is expanded, as in
     /// `gridcached`. The `resp`, `http`, `otlp` and `log` settings are validated and have no effect. A world-readable
-    /// secret file is refused unless `insecure` is set. The near cache is on unless `near_cache_size` says otherwise. Warnings are discarded; `init(contentsOf:onWarning:)` reports them.
+    /// secret file is refused unless `insecure` is set. Reads are local and the near cache is on, unless `read_from_primary`
+    /// or `near_cache_size` says otherwise. Warnings are discarded; `init(contentsOf:onWarning:)` reports them.
     ///
     /// - Throws: ``GridCache/GridCacheError/invalidOptions(_:)`` with every problem and its position.
     public init(contentsOf path: String) throws(GridCacheError) {
@@ -32,6 +33,9 @@ extension GridCache.Options {
             self.init(configuration)
             if configuration.origin(of: "near_cache_size") == .standard {
                 nearCacheCapacity = Self().nearCacheCapacity
+            }
+            if configuration.origin(of: "read_from_primary") == .standard {
+                readsFromPrimary = Self().readsFromPrimary
             }
             // The app shares the container, so the library's default applies and not the sidecar's.
             if configuration.origin(of: "storage.max_memory_mb") == .standard {

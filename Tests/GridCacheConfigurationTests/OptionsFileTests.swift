@@ -26,6 +26,12 @@ struct OptionsFileTests {
         #expect(options.leaveTimeout == .seconds(60))
     }
 
+    @Test("A member keeps the library's local reads unless the file names the setting")
+    func reads() throws {
+        #expect(try !options(from: "replica_count: 2").readsFromPrimary)
+        #expect(try options(from: "read_from_primary: true").readsFromPrimary)
+    }
+
     @Test(
         "A secret that everybody on the machine can read is refused, as the sidecar does",
         arguments: [0o640, 0o644])

@@ -3,9 +3,11 @@ import GridTestSupport
 import Testing
 
 /// What a cluster of real processes promises while its members reach each other.
+///
+/// Reads are local, so that reads through all nodes show every copy.
 @Suite("A healthy cluster", .serialized, .timeLimit(.minutes(3)))
 struct OrderingTests {
-    @Suite("With room", SharedCluster(nodeCount: 5, copyCount: 2))
+    @Suite("With room", SharedCluster(nodeCount: 5, copyCount: 2, flags: ["--read-from-primary", "false"]))
     struct RoomyTests {
         @Test("DEL through one node removes what SET has just stored through another")
         func deleteAfterSet() async throws {
@@ -111,7 +113,7 @@ struct OrderingTests {
             nodeCount: 3, copyCount: 3,
             flags: [
                 "--storage-max-memory-mb", "16", "--storage-max-value-mb", "1", "--storage-compression",
-                "false",
+                "false", "--read-from-primary", "false",
             ]))
     struct FullTests {
         /// Overfills the cluster while only `reader` reads `keys`, so that the other owners evict them.

@@ -55,6 +55,20 @@ struct ScenarioConfigurationTests {
         #expect(World(scenario, seed: 1).run().violations.map(\.details) == [])
     }
 
+    @Test(
+        "A node's file gives simulated members the reads that it gives the node",
+        arguments: [
+            ("replica_count: 2", true), ("read_from_primary: false", false), ("near_cache_size: 10", false),
+            ("write_concern: local", false), ("resp:\n  replica_addr: ${POD_IP}:6380", false),
+        ])
+    func reads(file: String, readsFromPrimary: Bool) throws {
+        var scenario = try ScenarioDocumentTests.read("name: x")
+
+        try scenario.configure(with: Array(file.utf8), fileName: "production.yaml")
+
+        #expect(scenario.configuration.member.readsFromPrimary == readsFromPrimary)
+    }
+
     @Test("Nodes that are told to use QUIC talk of each other in datagrams")
     func transport() throws {
         var scenario = try ScenarioDocumentTests.read("{name: x, config: {network: {type: quic}}}")

@@ -36,7 +36,7 @@ extension Scenario {
     private mutating func configure(
         with node: DocumentNode, fileName: String, path: String, isWhole: Bool = false
     ) -> SettingOverlay {
-        let overlay = configuration.overlaid(with: node, fileName: fileName, path: path)
+        let overlay = configuration.overlaid(with: node, fileName: fileName, path: path, isWhole: isWhole)
         configuration = overlay.configuration
         if isWhole || overlay.setPaths.contains("write_concern") {
             workload.writeConcern = configuration.replication.writeConcern

@@ -118,7 +118,7 @@ extension Scenario {
 }
 
 extension SidecarConfiguration {
-    /// The defaults of a simulated member: those of `gridcached`, but for the size of its machine.
+    /// The defaults of a simulated member: those of `gridcached`, but for the size of its machine and its local reads.
     package static let simulated: SidecarConfiguration = {
         var configuration = SidecarConfiguration()
         configuration.storage.memoryLimitInMebibytes = 256

@@ -82,7 +82,7 @@ extension Scenario {
         see <doc:Deploying>. `gridsim run SCENARIO --config FILE` uses a production file unchanged,
         and its settings override the scenario's. Per-node and per-machine settings have no effect: identity,
         cluster name, zone, addresses, seeds, listeners, threads and logging. Without `--config`, a simulated
-        node has 256 MiB (`storage.max_memory_mb`) in 4 shards (`storage.shard_count`). With it, those defaults are
+        node has 256 MiB (`storage.max_memory_mb`) in 4 shards (`storage.shard_count`), and local reads. With it, those defaults are
         `gridcached`'s, and clients and network follow `read_level`, `write_concern` and `network.type` even where the
         file leaves them out.
 

@@ -38,9 +38,10 @@ struct PlanArguments {
     private(set) var options = Planner.Options()
 
     init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        var standard = SidecarConfiguration()
+        standard.chooseReads()
         let configuration =
-            try arguments["--config"].map(ConfigurationFile.init)?.nodeConfiguration()
-            ?? SidecarConfiguration()
+            try arguments["--config"].map(ConfigurationFile.init)?.nodeConfiguration() ?? standard
         var settings = configuration.memberSettings
         if arguments["--config"] == nil { settings.shardCount = nil }
         settings.replicaCount =

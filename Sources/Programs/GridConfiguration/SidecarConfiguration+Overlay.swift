@@ -21,9 +21,16 @@ extension SidecarConfiguration {
     ///
     /// `node` is the file, or the part of it at `path`, with its variables expanded. A host-specific setting that refers to a
     /// variable is left out: the variable need not be set here, and its value must not end up in a recording.
-    package func overlaid(with node: DocumentNode, fileName: String, path: String = "") -> SettingOverlay {
+    ///
+    /// If it `isWhole`, the file is all that a node has, and so decides about its reads even where it does not name them.
+    package func overlaid(with node: DocumentNode, fileName: String, path: String = "", isWhole: Bool = false)
+        -> SettingOverlay
+    {
         let file = FileScanner(node, fileName: fileName).layer
         var layer = file.translatedFromGridKV
+        let hasVariableReplicaPort = layer.assignments.contains {
+            Setting.all[$0.index].path == "resp.replica_addr" && $0.input.refersToVariable
+        }
         layer.assignments.removeAll { Setting.all[$0.index].concernsMachine && $0.input.refersToVariable }
         var overlay = SettingOverlay(configuration: self)
         overlay.configuration.adoptProfile(of: layer)
@@ -34,6 +41,11 @@ extension SidecarConfiguration {
         }
         if problems.isEmpty {
             overlay.configuration.fitShardCount()
+            if isWhole {
+                let hasReplicaPort =
+                    hasVariableReplicaPort || overlay.configuration.resp.replicaAddress != nil
+                overlay.configuration.chooseReads(hasReplicaPort: hasReplicaPort)
+            }
             if file.mayBeGridKV { layer.warnings += overlay.configuration.fitGridKVValues() }
             var checks = CombinationChecks(overlay.configuration)
             checks.runShared()

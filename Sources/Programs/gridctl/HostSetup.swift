@@ -106,9 +106,7 @@ struct HostSetup {
             # The same on all nodes, and fixed for the life of the cluster.
             replica_count: 3
             min_initial_members: \(hosts.count / 2 + 1)
-            # Sessions and locks need true. With false, reads stay in the node or its zone, and may lag.
-            read_from_primary: \(reads == .primary)
-
+            \(reads == .local ? "read_from_primary: false\n" : "")
             network:
               bind_addr: "\(any):7946"
               secret_file: \(Self.folder)/secret

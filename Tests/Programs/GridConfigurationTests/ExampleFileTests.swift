@@ -65,7 +65,7 @@ struct ExampleFileTests {
         let standard = try ConfigurationSources().configuration()
 
         for setting in Setting.all { #expect(setting.text(of: written) == setting.text(of: standard)) }
-        #expect(written.explicitSettings.count == Setting.all.count - 6)
+        #expect(written.explicitSettings.count == Setting.all.count - 7)
     }
 
     @Test("The YAML and the JSON example of a single node agree but for the log's format")
@@ -142,7 +142,6 @@ struct ExampleFileTests {
 
         #expect(used.count > 10)
         #expect(used.allSatisfy(names.contains))
-        #expect(text.contains(#"GRIDCACHE_READ_FROM_PRIMARY: "true""#))
     }
 
     /// The regular files below a folder, with paths from there.

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from Tests.System.cases.stage import Stage
 from Tests.System.cases.traffic import Traffic
+from Tests.System.rig.cluster import LOCAL_READS
 from Tests.System.rig.meter import sent_bytes
 from Tests.System.rig.resp import Reply, RESPClient
 
@@ -16,7 +17,7 @@ MAXIMUM_BYTES_PER_BIT = 2000
 
 def bloom_filter(stage: Stage) -> None:
     """All nodes set random bits of a 4 MB bitmap: each bit sends little, and every node has them all."""
-    cluster, offsets = stage.cluster(), set[int]()
+    cluster, offsets = stage.cluster(flags=LOCAL_READS), set[int]()
     stage.client(cluster.nodes[0]).call("SETBIT", "filter", stage.vary(BIT_COUNT), 0)
     time.sleep(1)
 

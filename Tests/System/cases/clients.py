@@ -5,6 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 
 from Tests.System.cases.stage import Stage
+from Tests.System.rig.cluster import LOCAL_READS
 from Tests.System.rig.node import ANY_PORT, Host, wait_for
 from Tests.System.rig.ports import reserve_port
 from Tests.System.rig.resp import CheckError, ErrorReply, RESPClient
@@ -50,7 +51,7 @@ def clear_by_keys(stage: Stage) -> None:
 
 def field_expiry(stage: Stage) -> None:
     """Fields of small and large hashes expire at every owner, with events and invalidations."""
-    cluster = stage.cluster(flags=("--resp-key-events", "Eh"))
+    cluster = stage.cluster(flags=(*LOCAL_READS, "--resp-key-events", "Eh"))
     writer, listener = stage.client(cluster.nodes[0]), stage.client(cluster.nodes[1])
     sizes = {"large": stage.vary(50_000), "small": 3}
     for name, size in sizes.items():

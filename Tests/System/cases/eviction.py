@@ -6,7 +6,7 @@ from collections.abc import Callable
 from contextlib import closing
 
 from Tests.System.cases.stage import Stage
-from Tests.System.rig.cluster import SMALL_MEMORY
+from Tests.System.rig.cluster import LOCAL_READS, SMALL_MEMORY
 from Tests.System.rig.resp import Command
 
 # What four nodes hold with small memory and two copies.
@@ -59,7 +59,7 @@ def locks_on_full_cache(stage: Stage) -> None:
 
 def locks_among_lookalikes(stage: Stage) -> None:
     """Locks outlive values of their own size at every owner, also after a leave and a join."""
-    cluster = stage.cluster(flags=SMALL_MEMORY)
+    cluster = stage.cluster(flags=(*SMALL_MEMORY, *LOCAL_READS))
     clients = [stage.client(node) for node in cluster.nodes[:3]]
     token, value = stage.dice.randbytes(stage.vary(36)), stage.dice.randbytes(1000)
     capacity, numbers = CAPACITY_IN_BYTES // len(value), itertools.count()

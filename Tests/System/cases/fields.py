@@ -5,6 +5,7 @@ import time
 from pathlib import Path
 
 from Tests.System.cases.stage import Stage
+from Tests.System.rig.cluster import LOCAL_READS
 from Tests.System.rig.node import LOOPBACK, wait_for
 from Tests.System.rig.resp import Command, RESPClient
 from Tests.System.rig.wall_clock import WallClock
@@ -28,7 +29,7 @@ def _fill(client: RESPClient, key: str, count: int, value: bytes, due: float) ->
 
 def large_fields_expire(stage: Stage) -> None:
     """Hashes of 100 bytes to 8 MB lose their fields while nobody reads them; every node goes on."""
-    cluster = stage.cluster()
+    cluster = stage.cluster(flags=LOCAL_READS)
     client, due = stage.client(cluster.nodes[0]), time.time() + 5
     shapes = {f"hash:{size}": (count, size) for count, size in ((3, 30), (40, 900), (99, 5000), (1000, 8000))}
     for key, (count, size) in shapes.items():
@@ -79,7 +80,7 @@ def _step(clock: WallClock, client: RESPClient, seconds: int) -> None:
 def fields_under_clock_step(stage: Stage) -> None:
     """One node's clock is an hour ahead while it serves reads and writes; no node loses a field."""
     clock = WallClock(Path(stage.enter_context(tempfile.TemporaryDirectory(prefix="gridcache-"))))
-    cluster = stage.cluster(3)
+    cluster = stage.cluster(3, LOCAL_READS)
     odd = stage.client(cluster.join("odd", stage.binaries, host=clock.install(LOOPBACK)))
     cluster.settle()
     client, due = stage.client(cluster.nodes[0]), time.time() + 1800
@@ -106,7 +107,7 @@ def fields_under_clock_step(stage: Stage) -> None:
 
 def hash_after_its_fields(stage: Stage) -> None:
     """A hash is gone with its last field, through every node, and the next one does not get its TTL."""
-    clients = [stage.client(node) for node in stage.cluster().nodes]
+    clients = [stage.client(node) for node in stage.cluster(flags=LOCAL_READS).nodes]
     keys, start = [f"cart:{number}" for number in range(stage.vary(100))], time.time() + 2
     for number, key in enumerate(keys):
         _fill(clients[0], key, 1 if number % 2 else 100, b"offer" * 4, start + 0.02 * number)

@@ -1,4 +1,4 @@
-"""With read_from_primary, every kind of read sees a write through another node, also while members change."""
+"""By default, every kind of read sees a write through another node, also while members change."""
 
 import random
 import threading
@@ -144,8 +144,8 @@ class Visitor:
 
 
 def sessions_in_rolling_restart(stage: Stage) -> None:
-    """With read_from_primary, a node joins and all are replaced: no kind of read under a lock is stale."""
-    cluster, is_over = stage.cluster(3, ("--read-from-primary", "true")), threading.Event()
+    """A node joins and all are replaced: no kind of read under a lock is stale."""
+    cluster, is_over = stage.cluster(3), threading.Event()
     visitors = [Visitor(f"v{n}", cluster, random.Random(stage.dice.random())) for n in range(VISITOR_COUNT)]
     with ThreadPoolExecutor(len(visitors)) as threads:
         jobs = [threads.submit(visitor.run, is_over) for visitor in visitors]

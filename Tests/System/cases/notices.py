@@ -7,6 +7,7 @@ from contextlib import closing
 
 from Tests.System.cases.stage import Stage
 from Tests.System.clients.replies.typed_replies import TypedClient, Value
+from Tests.System.rig.cluster import LOCAL_READS
 from Tests.System.rig.node import Node, wait_for
 from Tests.System.rig.resp import CheckError, Command, encode
 
@@ -110,7 +111,7 @@ def tracking_after_own_write(stage: Stage) -> None:
 
 def tracking_with_slow_replication(stage: Stage) -> None:
     """A NOLOOP client hears of an overwrite, although the notice of its own write arrived after its read."""
-    nodes = stage.cluster(4, ["--batch-window", "1s", "--write-timeout", "5s"]).nodes
+    nodes = stage.cluster(4, [*LOCAL_READS, "--batch-window", "1s", "--write-timeout", "5s"]).nodes
     # In a script or transaction, BCAST with NOLOOP relies on the ten-second limit for a key of other owners.
     for mode, forms in (("default", FORMS), ("BCAST", ("pipeline",) * len(FORMS))):
         held: list[tuple[_Holder, Command]] = []

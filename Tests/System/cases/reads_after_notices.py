@@ -6,10 +6,11 @@ from collections.abc import Callable, Sequence
 from contextlib import closing
 
 from Tests.System.cases.stage import Stage
+from Tests.System.rig.cluster import LOCAL_READS
 from Tests.System.rig.resp import CheckError, Command, Reply, RESPClient, encode
 
 # Replication waits this long for more changes, so a notice that does not wait for it arrives first.
-LAZY = ["--batch-window", "50ms"]
+LAZY = [*LOCAL_READS, "--batch-window", "50ms"]
 SCRIPT = "redis.call('HSET', KEYS[1], 'field', ARGV[1]) redis.call('PUBLISH', 'changed', KEYS[1])"
 
 

@@ -178,7 +178,7 @@ def _drain_master(nodes: SentinelNodes) -> None:
 
 def sentinel_busy_client(stage: Stage) -> None:
     """A client that never pauses is moved too, with a reply for each command that was executed."""
-    nodes = _start(stage, "--read-from-primary", "true")
+    nodes = _start(stage)
     master, replies, end = nodes.master(), 0, time.monotonic() + 10
     client = stage.enter_context(connect(master.port(nodes.port_name)))
     request = b"INCR counter\r\n"

@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 from Tests.System.cases.stage import Stage
-from Tests.System.rig.cluster import SLOT_COUNT
+from Tests.System.rig.cluster import LOCAL_READS, SLOT_COUNT
 from Tests.System.rig.node import ANY_PORT, LOOPBACK, wait_for
 from Tests.System.rig.resp import encode
 from Tests.System.rig.sleep import Machine
@@ -29,7 +29,7 @@ def suspended_vm(stage: Stage) -> None:
 def _sleep_through_deletes(stage: Stage, *, by_hypervisor: bool) -> None:
     folder = Path(stage.enter_context(tempfile.TemporaryDirectory()))
     owner_machine, guest_machine = Machine(folder / "owner"), Machine(folder / "guest")
-    cluster = stage.cluster(2, ["--storage-tombstone-grace", f"{GRACE_SECONDS}s"])
+    cluster = stage.cluster(2, [*LOCAL_READS, "--storage-tombstone-grace", f"{GRACE_SECONDS}s"])
     awake = cluster.nodes[0]
     owner = cluster.join("owner", stage.binaries, host=owner_machine.install(LOOPBACK))
     cluster.settle()

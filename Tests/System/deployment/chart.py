@@ -72,21 +72,15 @@ RENDERINGS: list[tuple[Values, list[str], str, bool]] = [
     ({"fixedUser": True}, OPENSHIFT, "runAsUser: 10001", True),
     ({"alwaysHandOff": True}, [], "preStop|Role|serviceAccountToken", False),
 ]
-# Values, and whether the nodes then read from the primary.
-READS: list[tuple[Values, bool]] = [
-    ({}, True),
+# Values, and the setting read_from_primary that they give; without one the nodes choose.
+READS: list[tuple[Values, list[str]]] = [
+    ({}, []),
     # As after `helm upgrade --reuse-values` from a chart without that value.
-    ({"reads": None}, True),
-    ({"reads": "local"}, False),
-    ({"reads": "primary", "settings": {"near_cache_size": 1000}}, True),
-    ({"settings": {"read_from_primary": False}}, False),
-    ({"settings": {"read_from_primary": True, "near_cache_size": 1000}}, True),
-    ({"settings": {"near_cache_size": 0, "write_concern": "quorum"}}, True),
-    ({"settings": {"near_cache_size": 1000}}, False),
-    ({"settings": {"hot_cache_size": "1000"}}, False),
-    ({"settings": {"resp": {"replica_addr": "0.0.0.0:6380"}}}, False),
-    ({"settings": {"resp.replica_addr": "0.0.0.0:6380"}}, False),
-    ({"settings": {"write_concern": "local"}}, False),
+    ({"reads": None}, []),
+    ({"settings": {"near_cache_size": 1000}}, []),
+    ({"reads": "local"}, ["false"]),
+    ({"reads": "primary", "settings": {"near_cache_size": 1000}}, ["true"]),
+    ({"settings": {"read_from_primary": False}}, ["false"]),
 ]
 
 
@@ -112,7 +106,7 @@ def acceptance(site: Site) -> None:
 def choice_of_reads(site: Site) -> None:
     for values, expected in READS:
         settings = helm(site, values, "template", "--show-only=templates/configmap.yaml")
-        require(("read_from_primary: true" in settings) == expected, f"{values} gave: {settings}")
+        require(re.findall(r"read_from_primary: (\w+)", settings) == expected, f"{values} gave: {settings}")
 
 
 def rendering(site: Site) -> None:

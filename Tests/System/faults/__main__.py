@@ -24,7 +24,7 @@ def parse_options() -> argparse.Namespace:
     add("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
     add("--transport", choices=[*TRANSPORTS, "both"])
     add("--memory", choices=[*MEMORIES, "both"])
-    add("--reads", choices=["primary", "local"], default="local", help="with primary, no read may lag")
+    add("--reads", choices=["primary", "local"], default="primary", help="with primary, no read may lag")
     add("--one-variant", action="store_true", help="run each case once; four seeds cover all combinations")
     add("--runs", type=program.positive, default=1, help="of each, with consecutive seeds (default: 1)")
     add("--seed", type=int, default=1, help="varies sizes and timings; 1 gives those stated below (default)")

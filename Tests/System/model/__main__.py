@@ -17,7 +17,7 @@ from Tests.System.model.oracle import Oracle
 from Tests.System.model.tally import Rule
 from Tests.System.model.worker import Worker
 from Tests.System.rig import program
-from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
+from Tests.System.rig.cluster import LOCAL_READS, SMALL_MEMORY, Cluster
 from Tests.System.rig.node import Node
 
 # The database of each worker.
@@ -102,6 +102,7 @@ class Run:
 def check_run(options: argparse.Namespace, memory: str) -> list[str]:
     is_full = memory == "full"
     flags = ["--http-drain-delay", "100ms", *(SMALL_MEMORY if is_full else ())]
+    flags += LOCAL_READS if options.reads == "local" else ()
     with Cluster(options.copies, flags) as cluster:
         cluster.start(options.binaries, options.nodes)
         run = Run(cluster, options.binaries, options.seed, is_full=is_full)
@@ -132,6 +133,9 @@ def check() -> list[str]:
     parser.add_argument("--nodes", type=program.positive, default=5, help="with 1, no node joins or leaves")
     parser.add_argument("--copies", type=program.positive, default=2, help="(default: %(default)s)")
     parser.add_argument("--memory", choices=["room", "full"], help="make only this run")
+    parser.add_argument(
+        "--reads", choices=["local", "primary"], default="local", help="local ones show every copy (default)"
+    )
     options = parser.parse_args()
     runs = [options.memory] if options.memory else ["room", "full"]
     return [finding for memory in runs for finding in check_run(options, memory)]

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from Tests.System.releases import baseline
 from Tests.System.rig import program
-from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
+from Tests.System.rig.cluster import LOCAL_READS, SMALL_MEMORY, Cluster
 from Tests.System.rig.resp import CheckError
 
 # Nodes and copies.
@@ -29,7 +29,7 @@ def measure(binaries: Path, shape: tuple[int, int], read_count: int, seed: int) 
     weights = list(itertools.accumulate(rank**-ZIPF_EXPONENT for rank in range(1, KEY_COUNT + 1)))
     turn_count = max(3, read_count // KEYS_PER_REQUEST)
     warm_turn, miss_count = turn_count // 3, 0
-    with Cluster(shape[1], SMALL_MEMORY) as cluster, ExitStack() as stack:
+    with Cluster(shape[1], (*SMALL_MEMORY, *LOCAL_READS)) as cluster, ExitStack() as stack:
         cluster.start(binaries, shape[0])
         clients = [stack.enter_context(closing(node.resp())) for node in cluster.nodes]
         for turn in range(turn_count):

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from Tests.System.rig import program
-from Tests.System.rig.cluster import SLOT_COUNT, SMALL_MEMORY, Cluster
+from Tests.System.rig.cluster import LOCAL_READS, SLOT_COUNT, SMALL_MEMORY, Cluster
 from Tests.System.rig.meter import sent_bytes
 from Tests.System.rig.network import Network, Sandbox
 from Tests.System.rig.node import Node, wait_for
@@ -302,7 +302,9 @@ def check(options: argparse.Namespace) -> list[str]:
         try:
             with (
                 sandbox.network(NAMES) as network,
-                Cluster(2, ["--insecure", *(SMALL_MEMORY if name == "full" else ())]) as cluster,
+                Cluster(
+                    2, ["--insecure", *LOCAL_READS, *(SMALL_MEMORY if name == "full" else ())]
+                ) as cluster,
             ):
                 stage = Stage(cluster, network, options.binaries.resolve(), options.operations)
                 for member in NAMES[:4]:

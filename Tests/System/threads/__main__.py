@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from Tests.System.rig import program
-from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.cluster import LOCAL_READS, Cluster
 from Tests.System.rig.node import LOOPBACK, Node
 from Tests.System.rig.resp import encode
 from Tests.System.threads.clients import PROCESS_COUNT, Clients, Script
@@ -33,20 +33,19 @@ class Phase:
     # Its part of all operations.
     share: float
     is_full: bool = False
-    # With the default setting a read through another node may lag, so only changes are sent.
+    # Without them the nodes have local reads, which may lag, so only changes are sent.
     reads: bool = True
 
     @property
     def flags(self) -> list[str]:
-        from_primary = ["--read-from-primary", "true"] * (self.reads and self.node_count > 1)
-        return [*from_primary, *TINY_MEMORY * self.is_full]
+        return [*LOCAL_READS * (not self.reads), *TINY_MEMORY * self.is_full]
 
 
 PHASES = {
     "one": Phase(1, 0.4),
     "one-full": Phase(1, 0.1, is_full=True),
     "three": Phase(3, 0.25),
-    "three-default": Phase(3, 0.15, reads=False),
+    "three-local": Phase(3, 0.15, reads=False),
     "three-full": Phase(3, 0.1, is_full=True),
 }
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Self
 
-from Tests.System.rig.cluster import SLOT_COUNT, Cluster
+from Tests.System.rig.cluster import LOCAL_READS, SLOT_COUNT, Cluster
 from Tests.System.rig.network import Sandbox
 from Tests.System.rig.node import Node, wait_for
 from Tests.System.rig.resp import CheckError, Command
@@ -79,7 +79,7 @@ class Site:
             secret.touch(0o600)
             secret.write_text(secrets.token_hex(32))
             # The ports for clients are not on loopback, and ask for no password.
-            flags = ["--insecure", "--network-type", self.variant.transport]
+            flags = [*LOCAL_READS, "--insecure", "--network-type", self.variant.transport]
             flags += ["--network-secret-file", str(secret), *self.layout.flags]
             flags += ["--membership-profile", "wan"] if self.variant.is_wan else []
             stack.enter_context(self.network)

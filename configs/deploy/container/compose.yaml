@@ -30,8 +30,6 @@ x-settings: &settings
   GRIDCACHE_MAX_LEAVE_TIME: 8m
   GRIDCACHE_SEED_ADDRS: a:7946,b:7946
   GRIDCACHE_MIN_INITIAL_MEMBERS: "2"
-  # Sessions and locks need true. With false, reads stay in the node or its zone, and may lag.
-  GRIDCACHE_READ_FROM_PRIMARY: "true"
   GRIDCACHE_NETWORK_BIND_ADDR: 0.0.0.0:7946
   GRIDCACHE_NETWORK_SECRET_FILE: /run/secrets/secret
   GRIDCACHE_RESP_BIND_ADDR: 0.0.0.0:6379

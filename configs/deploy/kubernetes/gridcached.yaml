@@ -81,7 +81,6 @@ data:
     network:
       bind_addr: 0.0.0.0:7946
       secret_file: /etc/gridcached-secret/secret
-    read_from_primary: true
     replica_count: 3
     resp:
       bind_addr: 0.0.0.0:6379
@@ -173,7 +172,7 @@ spec:
         app.kubernetes.io/instance: gridcached
         app.kubernetes.io/name: gridcache
       annotations:
-        checksum/settings: 01d6044d96f70bff94f9f8865253f28f082f69ecf972c3cea32b7acd0d14c7b9
+        checksum/settings: c342a266aef676f2f3cfdb7111cd0cb591233527560da509e807128a1e392f8a
         config.linkerd.io/opaque-ports: "6379"
         config.linkerd.io/skip-inbound-ports: 7946,6380,26379
         config.linkerd.io/skip-outbound-ports: "7946"

@@ -15,8 +15,6 @@ data:
     replica_count: 3
     # A majority of the replicas. Use 1 if the app may run as a single pod.
     min_initial_members: 2
-    # Sessions and locks need true. With false, reads stay in the node or its zone, and may lag.
-    read_from_primary: true
     max_leave_time: 1m
     network:
       bind_addr: 0.0.0.0:7946

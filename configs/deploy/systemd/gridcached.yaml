@@ -7,9 +7,6 @@
 
 local_address: 127.0.0.1:7946
 
-# Sessions and locks need true. With false, reads stay in the node or its zone, and may lag.
-read_from_primary: true
-
 network:
   secret_file: /etc/gridcached/secret
 

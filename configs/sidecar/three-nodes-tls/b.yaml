@@ -9,8 +9,6 @@ cluster_name: three-nodes
 seed_addrs: [127.0.0.1:7946, 127.0.0.1:7947, 127.0.0.1:7948]
 
 replica_count: 2
-# Sessions and locks need true. With false, reads stay in the node or its zone, and may lag.
-read_from_primary: true
 
 network:
   tls:

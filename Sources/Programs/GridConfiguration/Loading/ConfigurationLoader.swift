@@ -162,6 +162,7 @@ extension SidecarConfiguration {
 
     /// Fills in the defaults that depend on other values.
     fileprivate mutating func derive(hostName: String) {
+        chooseReads()
         if origin(of: "network.bind_addr") == .standard { network.bindAddress = node.address }
         if origin(of: "storage.shard_count") == .standard {
             storage.shardCount = StoreConfiguration.shardCount(

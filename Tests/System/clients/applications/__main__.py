@@ -37,8 +37,6 @@ def judge(row: Row, servers: Backend) -> list[str]:
 
 
 def run_rows(rows: Sequence[Row], starting: AbstractContextManager[Backend]) -> list[str]:
-    if not rows:
-        return []
     findings = []
     with starting as servers:
         for row in rows:
@@ -64,9 +62,7 @@ def check(options: argparse.Namespace) -> list[str]:
     findings = run_rows(rows, backend.reference())
     if options.reference:
         return findings
-    fresh = [row for row in rows if row.needs_read_from_primary and not options.default_settings]
-    findings += run_rows([row for row in rows if row not in fresh], backend.cluster(options.binaries))
-    return findings + run_rows(fresh, backend.cluster(options.binaries, ["--read-from-primary", "true"]))
+    return findings + run_rows(rows, backend.cluster(options.binaries))
 
 
 if __name__ == "__main__":
@@ -74,10 +70,5 @@ if __name__ == "__main__":
     subject = parser.add_mutually_exclusive_group(required=True)
     subject.add_argument("--binaries", type=Path, help="the folder of the gridcached to check")
     subject.add_argument("--reference", action="store_true", help="use only redis-server and memcached")
-    parser.add_argument(
-        "--default-settings",
-        action="store_true",
-        help="never set read_from_primary; the rows that need it should then fail",
-    )
     parser.add_argument("selection", nargs="*", metavar="TEXT", help="only rows with this in their names")
     program.run(lambda: check(parser.parse_args()))

@@ -55,11 +55,11 @@ def reference() -> Iterator[Backend]:
 
 
 @contextmanager
-def cluster(binaries: Path, flags: Sequence[str] = ()) -> Iterator[Backend]:
-    with Cluster(COPY_COUNT, flags) as running:
+def cluster(binaries: Path) -> Iterator[Backend]:
+    with Cluster(COPY_COUNT) as running:
         running.start(binaries, NODE_COUNT)
         yield Backend(
-            " ".join(["gridcached", *flags]),
+            "gridcached",
             [node.port("resp") for node in running.nodes],
             [node.port("memcached") for node in running.nodes],
         )

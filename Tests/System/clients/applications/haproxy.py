@@ -105,6 +105,5 @@ ROWS = [
             "counter": b"300",
             "connections to each node": ["1"] * 4,
         },
-        needs_read_from_primary=True,
     )
 ]

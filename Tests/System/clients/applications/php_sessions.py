@@ -68,6 +68,6 @@ EXPECTED = {
     "count after the logout": [1] * VISITOR_COUNT,
 }
 ROWS = [
-    Row(f"php_sessions/{handler}", partial(count_requests, handler), EXPECTED, needs_read_from_primary=True)
+    Row(f"php_sessions/{handler}", partial(count_requests, handler), EXPECTED)
     for handler in ("redis", "memcached")
 ]

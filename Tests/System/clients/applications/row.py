@@ -21,7 +21,6 @@ class Row:
     # Gets empty servers and an empty folder.
     observe: Callable[[Backend, Path], Observations]
     expected: Observations
-    needs_read_from_primary: bool = False
 
     def differences(self, seen: Observations) -> list[str]:
         return [

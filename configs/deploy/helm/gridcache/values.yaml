@@ -27,9 +27,9 @@ alwaysHandOff: false
 fixedUser: null
 
 # Which node answers a read:
-#   primary  The key's primary, so no read lags. Sessions, locks and connection pools need this.
+#   primary  The key's primary, so no read lags.
 #   local    An owner in the client's node or zone. This is faster, but a read may miss a write through another node.
-# The default is primary, unless settings has a near cache, resp.replica_addr or the write concern local.
+# Empty leaves it to the default of the setting read_from_primary.
 reads: ""
 
 # Set this if the pods' first address is IPv6.

@@ -18,25 +18,6 @@
 {{- end }}
 
 {{/*
-"primary" or "local"; empty if settings.read_from_primary decides. The default yields to the settings that reads from
-the primary would defeat. 'helm upgrade --reuse-values' from 0.4.0 has no key reads.
-*/}}
-{{- define "gridcache.reads" -}}
-{{- $settings := .Values.settings -}}
-{{- $nearCacheSize := get $settings "near_cache_size" | default (get $settings "hot_cache_size") | default 0 | toString -}}
-{{- $replicaAddress := get $settings "resp.replica_addr" | default (dig "replica_addr" "" (get $settings "resp" | default dict)) -}}
-{{- if hasKey $settings "read_from_primary" -}}
-{{- if .Values.reads }}{{ fail "set reads or settings.read_from_primary, not both" }}{{ end -}}
-{{- else if .Values.reads -}}
-{{- .Values.reads -}}
-{{- else if or (ne $nearCacheSize "0") $replicaAddress (eq (get $settings "write_concern" | toString | lower) "local") -}}
-local
-{{- else -}}
-primary
-{{- end -}}
-{{- end }}
-
-{{/*
 replicaCount is the former name, which other charts use for the number of pods. A release that runs with it may keep it,
 as 'helm upgrade --reuse-values' does with the former default.
 */}}
@@ -65,8 +46,9 @@ cluster_name: {{ .Values.clusterName | default (include "gridcache.name" .) | qu
 replica_count: {{ include "gridcache.copiesPerKey" . }}
 # A pod that cannot join stays unready, which stops a rollout.
 min_initial_members: {{ min 2 .Values.replicas }}
-{{- if eq (include "gridcache.reads" .) "primary" }}
-read_from_primary: true
+{{- with .Values.reads }}
+{{- if hasKey $.Values.settings "read_from_primary" }}{{ fail "set reads or settings.read_from_primary, not both" }}{{ end }}
+read_from_primary: {{ eq . "primary" }}
 {{- end }}
 {{- $cpu := toString .Values.cpu }}
 io_threads: {{ max 2 (divf (trimSuffix "m" $cpu) (ternary 1000 1 (hasSuffix "m" $cpu)) | ceil | int) }}
