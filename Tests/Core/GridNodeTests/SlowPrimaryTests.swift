@@ -17,8 +17,9 @@ struct SlowPrimaryTests {
         let cluster = PlaneCluster(readsFromPrimary: readsFromPrimary) { $0.batchWindow = .milliseconds(900) }
         let key = cluster.key(ownedBy: [0, 1])
         cluster.warmUp()
-        for owner in 0...1 { cluster.plant("old", key, at: owner, age: .seconds(60)) }
-        #expect(cluster.write("new", key, at: 2) == applied)
+        // The first write is replicated at once, and the second waits for the batch window.
+        for value in ["old", "new"] { #expect(cluster.write(value, key, at: 2) == applied) }
+        #expect(cluster.held(key, at: 1) == "old")
         return (cluster, key)
     }
 
@@ -120,7 +121,7 @@ struct SlowPrimaryTests {
             plane.links.probe(identity(0).address, at: now.instant, into: &effects.links)
         }
         cluster.wire.advance(by: .milliseconds(400))
-        #expect(cluster.write("new", key, at: 2) == applied)
+        for value in ["old", "new"] { #expect(cluster.write(value, key, at: 2) == applied) }
         for number in [0, 2] { cluster.place(number, on: 4) }
 
         let read = cluster.begin(.read(key: key, level: .one), at: 2)
