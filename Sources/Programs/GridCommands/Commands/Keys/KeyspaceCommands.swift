@@ -14,7 +14,7 @@ extension CommandTable {
     private static let maximumScanCount = 100_000
     /// How many keys are looked at together when all are counted or deleted.
     private static let pageCount = 10_000
-    /// How many keys `RANDOMKEY` draws at most to find one in the selected database.
+    /// How many keys `RANDOMKEY` draws to find one in the selected database, before it searches for one.
     private static let maximumDrawCount = 32
 
     /// `DBSIZE`: adds up the members' own counts for database 0, and counts any other database by listing its keys.
@@ -43,20 +43,22 @@ extension CommandTable {
     }
 
     static func drawKey(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        drawKey(remainingCount: maximumDrawCount, &client)
+        // A script would run again for each draw.
+        client.isScripted ? KeySearch.begin(&client) : drawKey(remainingCount: maximumDrawCount, &client)
     }
 
     private static func drawKey(remainingCount: Int, _ client: inout ClientState) -> CommandOutcome {
         .clusterQuery(.draw(client.random.next())) { findings, client in
-            if let name = findings.keys.first {
-                if let key = client.keySpace.key(named: name) {
-                    client.reply.writeBulk(key)
-                    return .replied
-                }
-                if remainingCount > 1 { return drawKey(remainingCount: remainingCount - 1, &client) }
+            // A transaction also draws nothing if it has deleted the key that the members name.
+            guard let name = findings.keys.first else {
+                return KeySearch.confirmEmptiness(of: client.keySpace)
             }
-            client.reply.writeNull()
-            return .replied
+            if let key = client.keySpace.key(named: name) {
+                client.reply.writeBulk(key)
+                return .replied
+            }
+            guard remainingCount > 1 else { return KeySearch.begin(&client) }
+            return drawKey(remainingCount: remainingCount - 1, &client)
         }
     }
 
