@@ -5,8 +5,8 @@ private import GridNode
 extension GridCache {
     /// Waits until the member has found its cluster, or is the first of it, and serves requests.
     ///
-    /// If none of its ``Options/seeds`` answers within three seconds, a member bootstraps its own
-    /// cluster and keeps retrying them; the two clusters merge when they meet. To wait for others even
+    /// If none of its ``Options/seeds`` answers and no member calls it within three seconds, a member bootstraps its own
+    /// cluster and keeps retrying the seeds; the two clusters merge when they meet. To wait for others even
     /// then, set ``Options/minimumInitialMemberCount``.
     ///
     /// - Throws: ``GridCacheError/notReady`` when `timeout` is over or the task is cancelled,
@@ -47,7 +47,7 @@ extension GridCache {
     ///   process took its name.
     public func healthCheck() throws(GridCacheError) {
         guard !host.isStopped, replica.acceptsRequests else { throw .shutDown }
-        guard host.overview.isReady else { throw .notReady }
+        guard host.overview.hasJoined else { throw .notReady }
     }
 
     /// Checks that the member serves requests and, with `failingWhenDegraded`, that its loaders reach the cluster.

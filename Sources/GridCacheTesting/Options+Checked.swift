@@ -17,7 +17,9 @@ extension GridCache.Options {
             // The container's memory limit is ignored, so that a simulation seed gives the same run in every container.
             options.memoryLimitInBytes = chosenMemoryLimitInBytes ?? Self.memoryLimit(inContainerOf: nil)
             _ = try options.runtimeConfiguration()
-            return options.memberSettings
+            var settings = options.memberSettings
+            settings.minimumInitialMemberCount = minimumInitialMemberCount
+            return settings
         }
     }
 }

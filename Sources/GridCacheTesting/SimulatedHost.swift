@@ -69,7 +69,7 @@ final class SimulatedHost: NodeHost {
 
     func waitUntilReady(within timeout: Duration) async -> Bool {
         var rest = max(timeout, .zero)
-        while overview.awaitedMemberCount > 0 {
+        while replica.snapshots.hold == .gathering {
             guard rest > .zero, !isStopped else { return false }
             let step = min(rest, Self.waitingStep)
             world.use { $0.advance(by: step) }

@@ -275,7 +275,7 @@ struct TestClusterFaultTests {
     }
 
     @Test(
-        "A member that restarts behind a partition serves, but is ready only once it has seen its initial members"
+        "A member that restarts behind a partition serves only once it has seen its initial members"
     )
     func initialMembers() async throws {
         var options = GridCache.Options()
@@ -289,10 +289,12 @@ struct TestClusterFaultTests {
 
         #expect(await failure { try await cache.waitUntilReady(timeout: .seconds(1)) } == .notReady)
         #expect(cache.statistics.awaitedMemberCount == 2)
-        try await cache.set("key", to: "value")
+        #expect(await failure { try await cache.set("key", to: "value") } == .notReady)
+        #expect(await failure { _ = try await cache.get("key") } == .notReady)
         try await cluster[0].cache.waitUntilReady(timeout: .zero)
 
         cluster.heal()
         try await cache.waitUntilReady(timeout: .seconds(60))
+        try await cache.set("key", to: "value")
     }
 }

@@ -6,7 +6,7 @@ extension GridcachedTests {
     @Suite("Initial members")
     struct InitialMemberTests {
         @Test(
-            "A node serves alone, reports ready once it has seen enough members, and stays ready without them"
+            "A node serves and reports ready once it has seen enough members, and stays ready without them"
         )
         func gate() async throws {
             let socket = try NotifySocket()
@@ -22,7 +22,10 @@ extension GridcachedTests {
             let waiting = await ask(probe)
             #expect(waiting.status == 503)
             #expect(waiting.text.contains("sees 1 of the 2 members"))
-            #expect(try await alpha.connect().call("SET", "a", "b") == .status("OK"))
+            let client = try await alpha.connect()
+            let refusal =
+                "LOADING this node is still joining its cluster or restoring a snapshot; nothing was done, try again"
+            #expect(try client.call("SET", "a", "b") == .error(refusal))
             for _ in 0..<2 {
                 let lines = try await socket.lines(
                     until: "STATUS=not ready: the node sees 1 of the 2 members")
@@ -34,6 +37,7 @@ extension GridcachedTests {
             let beta = try ServerProcess.node("beta", seeds: [try await alpha.peerAddress()])
             _ = try await socket.lines(until: "STATUS=serving as one of 2 members")
             try await beta.waitFor("node.ready", "members=2")
+            #expect(try client.call("SET", "a", "b") == .status("OK"))
             beta.send(SIGTERM)
             try await alpha.waitFor("member.left")
             #expect(await ask(probe).status == 200)

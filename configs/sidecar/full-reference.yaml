@@ -23,8 +23,7 @@ cluster_name: gridcache
 # Allowed: a list of up to 256 items, each an address such as '10.0.0.1:7946' or '[::1]:7946'.
 seed_addrs: []
 
-# Live members, including this node, that it must see before it first reports ready; it joins and
-# serves meanwhile.
+# Live members, including this node, that it must see before it first serves clients.
 # Allowed: an integer from 1 to 16384.
 min_initial_members: 1
 
@@ -195,7 +194,7 @@ membership:
   # Allowed: a duration from 10ms to 1h.
   join_retry_interval: 1s
 
-  # Bootstrap timeout: time to wait for a seed before serving as the first member.
+  # Bootstrap timeout: time to wait for a seed or a call before serving as the first member.
   # Allowed: a duration from 10ms to 1h.
   bootstrap_timeout: 3s
 

@@ -276,6 +276,9 @@ package struct LinkTable: ~Copyable, Sendable {
         }
     }
 
+    /// Lets the next message to `address` connect at once, even if the last attempt has just failed.
+    package mutating func skipBackoff(of address: NodeAddress) { routes.skipBackoff(of: address) }
+
     /// Closes every connection to `address`, for example because its member died.
     package mutating func drop(_ address: NodeAddress, into effects: inout [LinkEffect]) -> [LinkID] {
         let dropped = routes.removeAll(to: address)

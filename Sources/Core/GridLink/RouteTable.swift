@@ -39,6 +39,11 @@ struct RouteTable: Sendable {
         existingIndex(of: address).map { now >= routes[$0].nextAttempt } ?? true
     }
 
+    /// Allows the next attempt to connect to `address` at once.
+    mutating func skipBackoff(of address: NodeAddress) {
+        if let index = existingIndex(of: address) { routes[index].nextAttempt = .zero }
+    }
+
     /// Adds a connection.
     mutating func add(_ link: LinkID, to address: NodeAddress, at now: Instant) {
         if routes.count >= sweepCount { sweep(at: now) }

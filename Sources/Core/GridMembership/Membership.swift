@@ -29,6 +29,7 @@ package struct Membership: ~Copyable {
     private var suspicions = Suspicions()
     private var pushPull = PushPull()
     private var seeds: SeedContact
+    private var calls = FounderCalls()
     private var standing: LocalStanding
 
     /// Makes a membership that knows only the local member and sends nothing until it is started.
@@ -69,6 +70,7 @@ package struct Membership: ~Copyable {
         context.local.state = .left
         prober.stop()
         seeds.stop()
+        calls = FounderCalls()
         relays = RelayedProbes()
         suspicions.removeAll()
         context.spread(MemberTable.localPlace)
@@ -206,6 +208,9 @@ extension Membership {
     /// Until when a node that has started waits for its seeds.
     package var founderGraceEndsAt: Instant { seeds.graceEndsAt }
 
+    /// Whether a member that is absent from `address` depends on being called there, so that no call may be put off.
+    package func isCalling(_ address: NodeAddress) -> Bool { calls.includes(address) }
+
     /// Whether the node leaves or has left.
     package var isLeaving: Bool { context.isLeaving }
 
@@ -300,6 +305,8 @@ extension Membership {
         if !context.isLeaving {
             standing.reachedDeadline(&context)
             seeds.askIfDue(&pushPull, &context)
+            for (request, address) in seeds.releaseRequests() { handle(request, from: address) }
+            calls.callIfDue(&context)
         }
         prober.takeTurn(isHeldDown: standing.isHeldDown, &context)
         seeds.reconnectIfDue(&context)
@@ -311,7 +318,7 @@ extension Membership {
         let next = min(
             min(prober.deadline, relays.deadline), min(context.gossip.deadline, seeds.nextReconnectAt))
         guard !context.isLeaving else { return next }
-        let own = min(standing.deadline, seeds.deadline)
+        let own = min(standing.deadline, min(seeds.deadline, calls.deadline))
         return min(min(next, own), min(suspicions.deadline, context.table.nextExpiry))
     }
 
@@ -409,6 +416,7 @@ extension Membership {
         context.statistics.receivedMessageCount += 1
         context.now = now
         handle(message, from: address)
+        for (request, address) in seeds.releaseRequests() { handle(request, from: address) }
         context.finish(into: &effects)
     }
 
@@ -419,6 +427,7 @@ extension Membership {
             guard sender.address != context.local.address else { return }
             return screen.noticeContest(of: MemberTable.localPlace, by: sender, &context)
         }
+        guard seeds.admits(message, from: address, &pushPull, &context) else { return }
         var place = context.table.place(named: sender.id.name)
         heard(sender, at: place)
         // Fast path: almost always the sender's record is unchanged and the message has no claims.
@@ -576,6 +585,7 @@ extension Membership {
         let hasMoved = wasLive && previous?.address != member.address
         prober.memberChanged(at: place, from: previous, &context)
         suspicions.memberChanged(at: place, context)
+        calls.memberChanged(member, context)
         if wasLive != member.state.isLive { context.gossip.liveMembersChanged(at: context.now) }
         if !member.state.isLive || hasMoved, !context.isLeaving { seeds.reconnectSoon(&context) }
         for change in MemberChange.changes(from: previous, to: member, because: reason) {

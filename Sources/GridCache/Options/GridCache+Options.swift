@@ -43,11 +43,14 @@ extension GridCache {
         /// Where to listen, as `host:port`, when that differs from ``listenAddress``; empty when it does not.
         public var bindAddress = ""
         /// Members to contact first, as `host:port`; this member's own address may be among them.
+        ///
+        /// A member with a fixed port and no other seed waits up to three seconds for a running cluster to call it, in case it has restarted.
         public var seeds: [String] = []
+        /// Whether the member belongs to no cluster although its port is fixed, and so starts at once.
+        package var isStandalone = false
         /// How many live members this one must see, itself included, before it is first ready: 1 to 16,384.
         ///
-        /// It delays only ``GridCache/waitUntilReady(timeout:)``. The member joins, owns keys and serves requests
-        /// meanwhile, and stays ready when members are lost later.
+        /// Until then its requests fail with ``GridCacheError/notReady``. It stays ready when members are lost later.
         public var minimumInitialMemberCount = 1
         /// The failure domain, at most 255 bytes; empty for none.
         ///

@@ -55,13 +55,15 @@ extension GridCache.Options {
             settings: SharedSettings(settings.placement, store))
         var member = settings.nodeConfiguration(identity: identity)
         member.zone = zone
+        member.minimumInitialMemberCount = minimumInitialMemberCount
+        // Nobody knows a port that the system picks.
+        member.membership.mayBeCalled = address.port != 0 && !isStandalone
         // Nobody needs to reach a member that owns nothing.
         member.checksAddress = bind != address && member.weight > 0
         var configuration = RuntimeConfiguration(
             node: member, store: store, bindAddress: bind,
             loopCount: ioThreadCount == 0 ? EventLoopGroup.coreCount : ioThreadCount)
         configuration.seeds = seedAddresses
-        configuration.minimumInitialMemberCount = minimumInitialMemberCount
         configuration.maximumClockOffset = maximumClockOffset
         configuration.maximumConnectionCountPerAddress = maximumConnectionCountPerAddress
         configuration.isNameDerived = memberName.isEmpty

@@ -219,6 +219,12 @@ extension SidecarConfiguration {
 }
 
 extension SidecarConfiguration {
+    /// Whether nothing is set that suggests a cluster, to which a node without seeds could be returning.
+    package var isStandalone: Bool {
+        ["local_address", "local_node_id", "cluster_name", "seed_addrs", "network.secret_file"]
+            .allSatisfy { origin(of: $0) == .standard }
+    }
+
     /// Each explicitly set setting, as `name = value (origin)`, in the order of the table.
     package var explicitSettings: [String] {
         zip(listing(withOrigins: true), origins).compactMap { $0.1 == .standard ? nil : $0.0 }

@@ -138,7 +138,7 @@ struct Daemon {
             seed != configuration.node.address
         }
         var options = configuration.memberOptions
-        options.ioThreadCount = threadCount
+        (options.ioThreadCount, options.isStandalone) = (threadCount, configuration.isStandalone)
         node = try NodeDriver.running(options) { [options] reported in
             switch reported {
             case .changed(.replaced(let winner, let previous)) where previous.name.hasSameBytes(as: name):

@@ -66,7 +66,7 @@ final class ControlDriver: @unchecked Sendable {
         self.planes = planes
         self.upkeep = upkeep
         self.observer = observer
-        let members = InitialMembers(minimumCount: runtime.minimumInitialMemberCount)
+        let members = InitialMembers(minimumCount: runtime.node.minimumInitialMemberCount)
         initialMembers = (members, members)
     }
 

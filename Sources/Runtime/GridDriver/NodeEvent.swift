@@ -75,7 +75,7 @@ package struct NodeOverview: Hashable, Sendable {
     package var refusal: SeedRefusal?
     package var addressProblem: AddressProblem?
     package var unansweredSeeds: [NodeAddress] = []
-    /// How many more members the node has to see before it first reports readiness; it serves meanwhile.
+    /// How many more members the node has to see before it first serves clients.
     package var awaitedMemberCount = 0
     /// Whether the node has yet to place the slots on the members that it awaits.
     package var awaitsPlacement = false

@@ -17,8 +17,6 @@ package struct RuntimeConfiguration: Sendable {
     package var seeds: [NodeAddress] = []
     /// How many I/O loops serve data, each on a thread of its own; membership has another one.
     package var loopCount: Int
-    /// How many live members the node must see, itself included, before it first reports readiness.
-    package var minimumInitialMemberCount = 1
     /// How many connections of peers one address may have to this node.
     package var maximumConnectionCountPerAddress = 1_024
     /// How far ahead another node's clock may be.

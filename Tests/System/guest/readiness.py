@@ -13,13 +13,13 @@ PEER = ("--local-address", "127.0.0.1:7947", "--resp-bind-addr", "off", "--http-
 
 
 def lone_host() -> None:
-    """A host that starts alone keeps its process and its keys, and is active only once a peer has come."""
+    """A host that starts alone keeps its process, and serves and is active only once a peer has come."""
     with service.configured("seed_addrs: [127.0.0.1:7947]\nmin_initial_members: 2\n"):
         systemctl("enable", "--now", "--no-block")
         status = "not ready: the node sees 1 of the 2 members that min_initial_members requires"
         eventually("the status line", lambda: show("StatusText"), status)
         process = show("MainPID")
-        expect("SET", service.call("SET", "session", "1"), "OK")
+        expect("PING", "LOADING" in str(service.call("PING")), expected=True)
         time.sleep(LONE_SECONDS)
         expect("the process and the state", (show("MainPID"), show("ActiveState")), (process, "activating"))
         expect("the units that wait for it", show("Before"), "shutdown.target")
@@ -34,7 +34,7 @@ def lone_host() -> None:
                 expect(
                     "the process and the state", (show("MainPID"), show("ActiveState")), (process, "active")
                 )
-                expect("GET", service.call("GET", "session"), b"1")
+                expect("SET", service.call("SET", "session", "1"), "OK")
             finally:
                 peer.terminate()
                 peer.wait(TIMEOUT_SECONDS)

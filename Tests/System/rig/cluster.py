@@ -60,6 +60,9 @@ class Cluster:
         flags = [*flags, "--local-address", address]
         if self.nodes:
             flags += ["--seed-addrs", ",".join(node.address for node in self.nodes)]
+        elif not self.started and address != ANY_PORT:
+            # The cluster is new, so nobody will call its first node.
+            flags += ["--membership-bootstrap-timeout", "10ms"]
         node = self.launch(name, binaries, flags, host)
         wait_for(f"{name} to be ready", node.is_ready)
         self.nodes = [*self.nodes, node]

@@ -40,6 +40,8 @@ package struct MembershipConfiguration: Hashable, Sendable {
     package var joinRetryInterval: Duration = .seconds(1)
     /// After how long without an answer from any seed a node considers itself the first one.
     package var founderGracePeriod: Duration = .seconds(3)
+    /// Whether the node may be returning to a cluster that knows its address, and so waits for a call if it has no seeds.
+    package var mayBeCalled = false
     /// How soon dead members and missing seeds are contacted again; doubles up to
     /// ``maximumReconnectInterval``.
     package var reconnectInterval: Duration = .seconds(2)

@@ -5,6 +5,9 @@ import GridIdentity
 ///
 /// A seed is only an address, not a role: a node that reaches no seed founds the cluster. A host name may resolve to many
 /// members, and to different ones later, so the driver resolves it again for every attempt.
+///
+/// A node without seeds cannot tell its first start from a restart, after which it would serve an empty store beside its cluster. So if it
+/// may be called, it waits just as long for a running member to do that; see ``FounderCalls``.
 struct SeedContact {
     /// A seed, with the addresses to which it last resolved.
     private struct Seed {
@@ -26,16 +29,21 @@ struct SeedContact {
     private static let maximumFormerCount = 32
     /// The maximum number of a host name's addresses that are contacted after one lookup.
     private static let maximumTargetCount = 16
+    private static let maximumHeldCount = 256
 
     private var isStarted = false
     /// The seeds, without this node's own address.
     private var seeds: [Seed] = []
     /// The addresses of dead members that the table has forgotten, the most recent last.
     private var formerAddresses: [NodeAddress] = []
-    /// Whether the node may act as a member: a seed answered, there is none to ask, or none answered for so long
+    /// Whether the node may act as a member: a seed answered, there is nobody to wait for, or nobody answered for so long
     /// that this node seems to be the first.
     private(set) var isJoined = false
     private(set) var graceEndsAt = Instant.distantFuture
+    /// When the node ends its wait, and when it does so if another one asks to join.
+    private var founding = (at: Instant.distantFuture, ifAskedAt: Instant.distantFuture)
+    /// The requests to join that wait until this node has joined.
+    private var held: [(request: MembershipMessage, address: NodeAddress)] = []
     /// When to ask again; `nil` once a seed has answered.
     private var nextAttempt: Instant?
     private var joinBackoff: Backoff
@@ -55,7 +63,7 @@ struct SeedContact {
     }
 
     /// When ``askIfDue(_:_:)`` has work.
-    var deadline: Instant { min(nextAttempt ?? .distantFuture, isJoined ? .distantFuture : graceEndsAt) }
+    var deadline: Instant { min(nextAttempt ?? .distantFuture, isJoined ? .distantFuture : founding.at) }
 
     mutating func start(at addresses: [NodeAddress], _ context: inout MembershipContext) {
         precondition(!isStarted, "a membership starts once")
@@ -63,9 +71,10 @@ struct SeedContact {
         let discovered = exchange(&seeds, with: []).map(\.address)
         add(addresses, areDiscovered: false, context)
         add(discovered, areDiscovered: true, context)
-        isJoined = seeds.isEmpty
+        isJoined = seeds.isEmpty && !context.configuration.mayBeCalled
         graceEndsAt = context.now + context.configuration.founderGracePeriod
-        guard !isJoined else { return }
+        founding = (graceEndsAt, context.now + context.configuration.founderGracePeriod / 3)
+        guard !seeds.isEmpty else { return askForCalls(&context) }
         nextAttempt = context.now
         if !seeds.allSatisfy(\.address.isNumeric) { nextLookUpAt = context.now + Self.lookUpInterval }
         nextReconnectAt = context.now + reconnectBackoff.next(using: &context.random)
@@ -100,7 +109,7 @@ struct SeedContact {
 
     /// Asks all seeds to let this node in, as long as none has answered.
     mutating func askIfDue(_ pushPull: inout PushPull, _ context: inout MembershipContext) {
-        if context.now >= graceEndsAt { isJoined = true }
+        if context.now >= founding.at { isJoined = true }
         guard let attempt = nextAttempt, context.now >= attempt else { return }
         nextAttempt = context.now + joinBackoff.next(using: &context.random)
         for seed in seeds.map(\.address) {
@@ -118,6 +127,8 @@ struct SeedContact {
         for index in seeds.indices where seeds[index].address == seed {
             (seeds[index].targets, seeds[index].isOnlyThisNode) = (others, others.isEmpty && !targets.isEmpty)
         }
+        // While the node is alone, a name for all members leads only to it, too.
+        if context.table.liveCount > 1 { askForCalls(&context) }
         // If a live member advertises the host name itself as its address, the name leads to no other member.
         guard nextAttempt != nil || context.table.livePlace(at: seed) == nil else { return }
         // A node that is still joining also asks the members that have contacted it first.
@@ -126,6 +137,43 @@ struct SeedContact {
         for target in strangers.prefix(Self.maximumTargetCount) {
             if nextAttempt == nil { ping(target, &context) } else { pushPull.request(from: target, &context) }
         }
+    }
+
+    /// Returns whether to handle a message now; a node that waits for a call asks its caller to let it in.
+    ///
+    /// A request to join is held back instead, because its sender may be as empty as this node. It shortens the wait, so that the
+    /// answer comes before the sender gives up.
+    mutating func admits(
+        _ message: MembershipMessage, from address: NodeAddress, _ pushPull: inout PushPull,
+        _ context: inout MembershipContext
+    ) -> Bool {
+        guard !isJoined, dependsOnCalls(context) else { return true }
+        guard case .pushPullRequest = message.content else {
+            pushPull.requestIfDue(from: address, &context)
+            return true
+        }
+        founding.at = founding.ifAskedAt
+        guard context.now < founding.at else {
+            isJoined = true
+            return true
+        }
+        held.removeAll { $0.address == address }
+        if held.count < Self.maximumHeldCount { held.append((message, address)) }
+        return false
+    }
+
+    /// Returns the requests that were held back, once this node has joined.
+    mutating func releaseRequests() -> [(request: MembershipMessage, address: NodeAddress)] {
+        isJoined && !held.isEmpty ? exchange(&held, with: []) : []
+    }
+
+    private func dependsOnCalls(_ context: borrowing MembershipContext) -> Bool {
+        guard isStarted, context.configuration.mayBeCalled else { return false }
+        return seeds.allSatisfy(\.isOnlyThisNode)
+    }
+
+    private func askForCalls(_ context: inout MembershipContext) {
+        if dependsOnCalls(context) { context.local.capabilities.insert(.awaitsCalls) }
     }
 
     /// Notes that a member of the cluster answered.
@@ -204,6 +252,6 @@ struct SeedContact {
 
     func checkInvariants() {
         precondition(formerAddresses.count <= Self.maximumFormerCount, "\(formerAddresses) are too many")
-        precondition(!isStarted || isJoined || nextAttempt != nil, "the node would never join")
+        precondition(!isStarted || isJoined || deadline != .distantFuture, "the node would never join")
     }
 }

@@ -10,6 +10,7 @@ package import GridStore
 /// of them.
 package struct MemberSettings: Hashable, Sendable {
     package var weight = 1
+    package var minimumInitialMemberCount = 1
     package var membership = MembershipConfiguration()
     package var replicaCount = 3
     package var virtualNodeCount = 256
@@ -39,6 +40,7 @@ extension MemberSettings {
     package func nodeConfiguration(identity: LinkIdentity) -> NodeConfiguration {
         var node = NodeConfiguration(identity: identity)
         node.weight = UInt16(weight)
+        node.minimumInitialMemberCount = minimumInitialMemberCount
         node.membership = membership
         node.placement = placement
         node.outbox = outbox

@@ -98,6 +98,7 @@ package struct Node: ~Copyable, LinkOwner {
         handoff = Handoff(replica: replica, configuration: configuration)
         tombstones = TombstoneGC(replica: replica, configuration: configuration)
         checks = CheckSchedule(interval: configuration.checkInterval)
+        replica.snapshots.awaitsMembers = configuration.minimumInitialMemberCount > 1
         let identity = configuration.identity
         links = LinkTable(local: identity, lane: .control, configuration: configuration.controlLink)
         membership = Membership(
@@ -199,7 +200,7 @@ package struct Node: ~Copyable, LinkOwner {
     {
         membership.start(seeds: seeds, at: now.instant, into: &membershipEffects)
         perform(at: now, into: &effects)
-        // The first node of a cluster has nobody to wait for.
+        // A node that has no seeds and cannot be called has nobody to wait for.
         if membership.isJoined { place(at: now, into: &effects) }
     }
 
@@ -466,6 +467,7 @@ package struct Node: ~Copyable, LinkOwner {
             switch effect {
             case .send(let message, let address):
                 let (clock, summary) = (replica.time.announcement(at: now), tombstones.summary)
+                if membership.isCalling(address) { links.skipBackoff(of: address) }
                 // A message that cannot be sent is lost, as any other may be.
                 _ = links.send(
                     kind: MessageKind.membership, to: address,
@@ -560,6 +562,9 @@ package struct Node: ~Copyable, LinkOwner {
         handoff.publish(
             new, hasLeft: departure?.isAnnounced == true, for: placer.restart, merging: placer.merge, at: now,
             into: &effects)
+        if new.table.members.count >= configuration.minimumInitialMemberCount {
+            replica.snapshots.awaitsMembers = false
+        }
         if departure == nil, !membership.isHeldDown { handoff.hurryCleanup(at: now.instant) }
         tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
         tombstones.ownershipChanged(to: new, at: now.instant)

@@ -13,6 +13,8 @@ package struct NodeConfiguration: Hashable, Sendable {
     package var weight: UInt16 = 1
     /// Whether the node connects to its own address before it joins, because it listens at another one.
     package var checksAddress = false
+    /// How many members the node has to place the slots on, itself included, before it first serves clients.
+    package var minimumInitialMemberCount = 1
     package var membership = MembershipConfiguration()
     package var placement = PlacementConfiguration()
     package var dataPlane = DataPlaneConfiguration()

@@ -45,6 +45,7 @@ package struct SlotTable: ~Copyable, Sendable {
     /// Changes only under the lock of ``published``.
     private let caughtUp = Atomic(false)
     private let memberCount = Atomic(0)
+    private let isRouted = Atomic(false)
     private let hasStrays = Atomic(false)
     private let latestHandoff = Atomic<UInt64>(0)
 
@@ -52,6 +53,9 @@ package struct SlotTable: ~Copyable, Sendable {
 
     /// Whether the ownership has no other member; unlike ``ownership``, it takes no lock.
     package var isAlone: Bool { memberCount.load(ordering: .acquiring) == 1 }
+
+    /// Whether the slots have been placed, and have owners; it takes no lock either.
+    package var hasOwners: Bool { isRouted.load(ordering: .acquiring) }
 
     var lifecycle: Lifecycle { stage.load(ordering: .acquiring) }
 
@@ -137,6 +141,7 @@ package struct SlotTable: ~Copyable, Sendable {
                 incomplete.subtract(lost)
             }
             memberCount.store(new.table.members.count, ordering: .releasing)
+            isRouted.store(new.table.ownerCount > 0, ordering: .releasing)
             // A writer that finds its slot owned then looks up the other owners under this lock, and so gets the new ownership.
             ownership = new
             if lifecycle.acceptsRequests { owned.formUnion(new.localSlots) }

@@ -124,7 +124,7 @@ extension Replica {
         }
         // An invalid key is not a miss; the caller's slower path reports the error.
         guard Self.isValid(keyByteCount: key.count) else { return .elsewhere }
-        if isSynced, snapshots.hold != .restoring { return .missing }
+        if isSynced, !snapshots.hold.isLoading { return .missing }
         // A known delete or expiry is a miss even in an unsynced slot; a value that has arrived just now is not.
         guard let held = store.metadata(forKey: key, in: slot) else { return .elsewhere }
         return held.isTombstone || held.expiry.map(hasPassed) ?? false ? .missing : .elsewhere

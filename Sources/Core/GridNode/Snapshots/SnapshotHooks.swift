@@ -13,6 +13,12 @@ package final class SnapshotHooks: Sendable {
         /// A restore is under way; the store keeps all tombstones, because members of weight 0 may already delete keys.
         case restoring
         case saving
+        /// No snapshot holds the clients back, but the node ``awaitsMembers``.
+        case gathering
+
+        /// Whether the node lacks keys that it is going to have.
+        @inline(__always)
+        package var isLoading: Bool { self == .restoring || self == .gathering }
     }
 
     /// Identifies the restored entries, and the members whose presence would show that the restore was a mistake.
@@ -34,6 +40,8 @@ package final class SnapshotHooks: Sendable {
         var respond: (@Sendable ([UInt8]) -> [UInt8])?
         var provenance: Provenance?
         var survivor: String?
+        var hold = Hold.none
+        var awaitsMembers = false
     }
 
     private let store: ShardedStore
@@ -46,7 +54,21 @@ package final class SnapshotHooks: Sendable {
         @inline(__always) get { heldFor.load(ordering: .acquiring) }
         set {
             store.keepAllDeletions(newValue == .restoring)
-            heldFor.store(newValue, ordering: .releasing)
+            changeHold { $0.hold = newValue }
+        }
+    }
+
+    /// Whether the node has yet to meet its initial members; it shares the ``hold``, so that a request checks only one flag.
+    var awaitsMembers: Bool {
+        get { state.withLock { $0.awaitsMembers } }
+        set { changeHold { $0.awaitsMembers = newValue } }
+    }
+
+    private func changeHold(_ change: (inout State) -> Void) {
+        state.withLock { state in
+            change(&state)
+            let hold = state.hold == .none && state.awaitsMembers ? .gathering : state.hold
+            heldFor.store(hold, ordering: .releasing)
         }
     }
 

@@ -68,8 +68,7 @@ extension Setting {
                 + "it."),
         Setting(
             "min_initial_members", \.node.minimumInitialMemberCount, .count(in: 1...16_384),
-            "Live members, including this node, that it must see before it first reports ready; it joins "
-                + "and serves meanwhile."),
+            "Live members, including this node, that it must see before it first serves clients."),
         Setting(
             "zone", \.node.zone, .optionalName,
             "Failure domain of this node; replicas are spread across zones."),
@@ -233,7 +232,7 @@ extension Setting {
         Setting(
             "membership.bootstrap_timeout", \.membership.parameters.founderGracePeriod,
             .duration(in: .milliseconds(10)...(.seconds(3_600))),
-            "Bootstrap timeout: time to wait for a seed before serving as the first member."),
+            "Bootstrap timeout: time to wait for a seed or a call before serving as the first member."),
         Setting(
             "membership.reconnect_interval", \.membership.parameters.reconnectInterval,
             .duration(in: .milliseconds(10)...(.seconds(3_600))),

@@ -17,7 +17,7 @@ let shortHelpText = """
       --cluster-name NAME             The same on all nodes (gridcache)
       --zone NAME                     Replicas are spread over zones
       --replica-count N               Copies of each key; the same on all nodes (3)
-      --min-initial-members N         Members to see before reporting ready (1)
+      --min-initial-members N         Members to see before serving clients (1)
       --network-secret-file FILE      The secret that authenticates peers
 
     Memory

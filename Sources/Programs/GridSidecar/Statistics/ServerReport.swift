@@ -151,7 +151,7 @@ struct ServerReport {
     /// A node that does not know yet what it owns counts as loading, too.
     private var persistenceLines: [Line] {
         [
-            ("loading", snapshot.overview.isReady ? 0 : 1),
+            ("loading", snapshot.overview.hasJoined ? 0 : 1),
             ("async_loading", 0),
             ("rdb_bgsave_in_progress", snapshot.snapshots.isSaving ? 1 : 0),
             ("rdb_last_save_time", Self.latestSaveTime(in: snapshot.snapshots, of: snapshot.identity.node)),

@@ -84,7 +84,7 @@ def member(gridcached: Sequence[str], number: int, port: int) -> list[str]:
 
 
 def single_node(gridcached: Sequence[str]) -> Server:
-    return Server([member(gridcached, 0, PORT)])
+    return Server([[*member(gridcached, 0, PORT), "--membership-bootstrap-timeout", "10ms"]])
 
 
 def cluster(gridcached: Sequence[str], entry: int) -> Server:
