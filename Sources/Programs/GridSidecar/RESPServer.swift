@@ -4,6 +4,7 @@ private import GridDeterminism
 package import GridDriver
 package import GridIdentity
 private import GridLink
+private import GridMembership
 package import GridMonitoring
 private import GridNode
 private import GridReplication
@@ -40,6 +41,8 @@ package final class RESPServer: ClientPort {
     /// How many rejected connections may linger at a time so that their clients can read the error.
     private static let maximumLingeringCount = 16
     /// For so long after the start, clients wait for the node to join instead of getting `LOADING`.
+    ///
+    /// A node without seeds adds its wait for a call, so that a client which starts with it need not expect an error.
     private static let joinTimeout = Duration.seconds(1)
 
     /// Where the server listens, with the port that the system picked if it was asked to; `nil` with a Unix socket only.
@@ -194,10 +197,12 @@ package final class RESPServer: ClientPort {
         status.address = administration.node.replica.clients.address
         (status.sentinelPort, status.replicaPort) = (sentinelAddress?.port ?? 0, replicaAddress?.port ?? 0)
         (status.dataPort, status.keepsAssignments) = (sentinelDataAddress?.port ?? 0, true)
+        if configuration.session.isCluster { status.seniority = ClientReport.Seniority() }
         administration.sentinel.start()
         administration.exchange.start(with: status) { [weak administration] in
             administration?.sentinel.followMembers()
             administration?.handover.followMembers()
+            administration?.directory.followMembers()
         }
         administration.facilities.routing.answerSentinelClients { [weak sentinel = administration.sentinel] in
             sentinel?.view(for: $0)
@@ -293,8 +298,13 @@ package final class RESPServer: ClientPort {
 
     /// Whether a new client is not served yet, because the node is joining.
     private func isJoining(at endpoint: Endpoint, _ administration: Administration) -> Bool {
-        guard endpoint.dialect != .sentinel, SystemClock().monotonic < endpoint.openedAt + Self.joinTimeout
-        else { return false }
+        let runtime = administration.node.configuration
+        let (membership, address) = (runtime.node.membership, runtime.node.identity.address)
+        let awaitsCall = membership.mayBeCalled && runtime.seeds.allSatisfy { $0 == address }
+        let timeout = Self.joinTimeout + (awaitsCall ? membership.founderGracePeriod : .zero)
+        guard endpoint.dialect != .sentinel, SystemClock().monotonic < endpoint.openedAt + timeout else {
+            return false
+        }
         let replica = administration.node.replica
         // The role towards a Sentinel client follows from the assignments, which the peers send.
         return replica.ownership.localIndex == nil || !replica.servesUsers

@@ -322,6 +322,25 @@ struct DataMessageTests {
         }
     }
 
+    @Test("The seniority follows the report of 0.5.0, which skips it")
+    func seniority() {
+        var status = ClientReport.Status()
+        status.keepsAssignments = true
+        func question() -> MemberQuestion {
+            .clientReport(ClientReport(sender: NodeID(name: "a", epoch: 1), number: 2, status: status))
+        }
+        let older = write { $0.write(question()) }
+        var seniority = ClientReport.Seniority()
+        (seniority.rank, seniority.isMapInUse) = (0x0303_0303, true)
+        status.seniority = seniority
+
+        let encoded = write { $0.write(question()) }
+        #expect(encoded == older + [3, 3, 3, 3, 1])
+        #expect(
+            read(encoded) { reader throws(WireError) in try reader.readMemberQuestion() }
+                == .success(question()))
+    }
+
     @Test("The question for the load begins with that for the count, which older members answer")
     func loadQuestion() {
         #expect(write { $0.write(MemberQuestion.count) } == [1])

@@ -8,6 +8,7 @@ package import GridWire
 /// is draining, 16 an address follows, 32 keeps assignments, 64 hands over, 128 is complete); the address; the Sentinel port and
 /// the replica port in 16 bits each; a count; and for each subscriber count its kind in 8 bits, its name as bytes, and the count.
 /// With the flag 32 there follow the data port in 16 bits, the failover count in 32 bits, a count, and each ``MasterAssignment``.
+/// After those may follow the ``Seniority``: the rank in 32 bits, and a byte that is 1 if a slot map is in use.
 package struct ClientReport: Hashable, Sendable {
     package struct Status: Hashable, Sendable {
         /// Where clients reach it; `nil` with a Unix socket only.
@@ -26,6 +27,20 @@ package struct ClientReport: Hashable, Sendable {
         package var isHandingOver = false
         /// How often its Sentinel port was asked for a failover.
         package var failoverCount: UInt32 = 0
+        /// `nil` unless it serves cluster clients, and from 0.5.0.
+        package var seniority: Seniority?
+
+        package init() {}
+    }
+
+    /// For how long a member has been in the slot maps of cluster clients.
+    package struct Seniority: Hashable, Sendable {
+        package static let unranked = UInt32.max
+
+        /// A slot map that has this member also has those of a lower or equal rank.
+        package var rank = Self.unranked
+        /// Whether any member is known to have given a client a slot map.
+        package var isMapInUse = false
 
         package init() {}
     }
@@ -87,6 +102,10 @@ extension WireWriter {
             write(status.failoverCount)
             writeCount(report.assignments.count)
             for assignment in report.assignments { write(assignment) }
+            if let seniority = status.seniority {
+                write(seniority.rank)
+                write(UInt8(seniority.isMapInUse ? 1 : 0))
+            }
         }
     }
 }
@@ -115,6 +134,13 @@ extension ClientReport {
             report.status.failoverCount = try reader.readUInt32()
             for _ in 0..<(try reader.readCount(of: "assignments", maximum: MasterAssignment.maximumCount)) {
                 report.assignments.append(try MasterAssignment.read(from: &reader))
+            }
+            if reader.remainingByteCount > 0 {
+                var seniority = Seniority()
+                (seniority.rank, seniority.isMapInUse) = (
+                    try reader.readUInt32(), try reader.readUInt8() & 1 != 0
+                )
+                report.status.seniority = seniority
             }
         }
         return report

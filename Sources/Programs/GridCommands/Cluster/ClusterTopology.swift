@@ -21,6 +21,9 @@ package struct ClusterTopology: Hashable, Sendable {
         case localShardID
         /// The `MOVED` error that names the master of a slot.
         case redirection(KeySlot)
+
+        /// Whether it is a slot map.
+        package var namesMasters: Bool { [.slots, .shards, .nodes].contains(self) }
     }
 
     struct Member: Hashable, Sendable {

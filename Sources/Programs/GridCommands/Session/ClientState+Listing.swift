@@ -2,7 +2,7 @@ import GridReplication
 
 /// Replies to commands that list keys, such as `SCAN`.
 extension ClientState {
-    /// Limits a listing or count to this node's slots in cluster mode, where clients ask every master and combine the results.
+    /// Limits a listing or count to this node's share of the slots in cluster mode, where clients ask every master and combine the results.
     func scoped(_ clusterQuery: ClusterQuery) -> ClusterQuery {
         configuration.isCluster ? .share(clusterQuery) : clusterQuery
     }

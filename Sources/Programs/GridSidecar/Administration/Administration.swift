@@ -157,6 +157,7 @@ final class Administration: Sendable {
         case .tellFrequency(let name):
             hotKeys.findFrequency(ofKey: name, on: plane) { completion(.count($0)) }
         case .describeCluster(let form):
+            if form.namesMasters { directory.noteMapInUse() }
             directory.findTopology(on: plane) { topology in
                 completion(topology.map { .cluster($0, as: form) } ?? .failed(.notReady))
             }

@@ -16,7 +16,8 @@ import GridRuntime
 /// for one read timeout.
 final class ClusterDirectory: Sendable {
     private struct Snapshot {
-        let placement: UInt64
+        let table: PlacementTable
+        let local: NodeID
         let served: [ServingMember]
         let topology: ClusterTopology
     }
@@ -26,6 +27,9 @@ final class ClusterDirectory: Sendable {
     private let usesTLS: Bool
     private let book = Locked(AddressBook())
     private let latest = Locked<Snapshot?>(nil)
+    private let share = Locked(ListingShare())
+    /// This node's seniority, and its own record when that was last reviewed.
+    private let standing = Locked((seniority: ClientReport.Seniority(), record: Member?.none))
 
     init(of node: NodeDriver, _ exchange: ReportExchange, usesTLS: Bool) {
         (self.node, self.exchange, self.usesTLS) = (node, exchange, usesTLS)
@@ -46,7 +50,9 @@ final class ClusterDirectory: Sendable {
     }
 
     /// The topology as currently known, without suspected members; `nil` before this node has joined.
-    var topology: ClusterTopology? {
+    var topology: ClusterTopology? { snapshot?.topology }
+
+    private var snapshot: Snapshot? {
         let ownership = node.replica.ownership
         guard let localIndex = ownership.localIndex, let localAddress = node.replica.clients.address else {
             return nil
@@ -65,12 +71,45 @@ final class ClusterDirectory: Sendable {
             )
             return serving
         }
-        if let known = latest.withLock({ $0 }), known.placement == table.fingerprint, known.served == served {
-            return known.topology
+        if let known = latest.withLock({ $0 }), known.table.fingerprint == table.fingerprint,
+            known.served == served
+        {
+            return known
         }
         let topology = ClusterTopology(table, served: served, local: local, usesTLS: usesTLS)
-        latest.withLock { $0 = Snapshot(placement: table.fingerprint, served: served, topology: topology) }
-        return topology
+        let snapshot = Snapshot(table: table, local: local, served: served, topology: topology)
+        latest.withLock { $0 = snapshot }
+        return snapshot
+    }
+
+    /// Notes that a client is about to get a slot map, which it may keep for good.
+    func noteMapInUse() {
+        guard !standing.withLock({ Swift.exchange(&$0.seniority.isMapInUse, with: true) }) else { return }
+        announceSeniority()
+    }
+
+    /// Reviews this node's seniority; call it on the first loop whenever the members or their statuses may have changed.
+    func followMembers() {
+        guard let announced = exchange.status.seniority else { return }
+        let local = exchange.localID
+        let others = exchange.statuses.filter { $0.key != local }.values.compactMap(\.seniority)
+        let record = node.overview.members.first { $0.id == local }
+        let isListed = exchange.isInformed && !exchange.status.isDraining
+        let seniority = standing.withLock { standing in
+            // A node that has refuted a suspicion was missing from slot maps meanwhile.
+            if standing.record?.id != record?.id || standing.record?.incarnation != record?.incarnation {
+                standing.seniority.follow(others, isListed: false)
+            }
+            standing.record = record
+            standing.seniority.follow(others, isListed: isListed)
+            return standing.seniority
+        }
+        if seniority != announced { announceSeniority() }
+    }
+
+    private func announceSeniority() {
+        exchange.announce(
+            hosts: [], changing: { [self] status in status.seniority = standing.withLock { $0.seniority } })
     }
 
     /// Asks newly joined members for their addresses, then calls `completion` with the topology on the plane's loop.
@@ -90,7 +129,7 @@ final class ClusterDirectory: Sendable {
         return staying.min { $0.key.epoch < $1.key.epoch }?.value.address ?? master.address
     }
 
-    /// Runs a cluster query; a `share` query is limited to the slots of which clients are told that this node is the master.
+    /// Runs a cluster query; a `share` query is limited to this node's ``ListingShare``.
     func perform(
         _ clusterQuery: ClusterQuery, on plane: PlaneDriver,
         _ completion: @escaping (Result<ClusterQueryResults, OperationFailure>) -> Void
@@ -98,7 +137,25 @@ final class ClusterDirectory: Sendable {
         guard case .share(let whole, nil) = clusterQuery else {
             return plane.perform(clusterQuery, completion)
         }
-        findTopology(on: plane) { plane.perform(.share(whole, slots: $0?.localSlots), completion) }
+        findTopology(on: plane) { _ in
+            let slots = self.slots(for: whole)
+            // A share that the node does not own is counted key by key, whereas the members can add up the whole.
+            plane.perform(slots?.count == KeySlot.count ? whole : .share(whole, slots: slots), completion)
+        }
+    }
+
+    private func slots(for clusterQuery: ClusterQuery) -> SlotSet? {
+        guard let snapshot else { return nil }
+        let (statuses, own) = (exchange.statuses, snapshot.topology.localSlots)
+        let slots =
+            share.withLock {
+                $0.slots(of: snapshot.local, in: snapshot.table, served: snapshot.served, statuses: statuses)
+            } ?? own
+        // Jedis sends a pattern with a hash tag only to the master of that tag.
+        guard case .list(_, _, let pattern?) = clusterQuery, pattern.bytes.contains(UInt8(ascii: "{")) else {
+            return slots
+        }
+        return slots.union(own)
     }
 
     /// The members whose address has to be asked for: those of older releases, and those that have only just joined.

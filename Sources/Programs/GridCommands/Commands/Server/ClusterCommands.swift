@@ -45,7 +45,7 @@ extension CommandTable {
         _ client: inout ClientState, as form: ClusterTopology.Form
     ) throws(CommandError) -> CommandOutcome {
         try requireCluster(client)
-        if [.slots, .shards, .nodes].contains(form) {
+        if form.namesMasters {
             (client.isClusterClient, client.followsRedirections) = (true, client.configuration.redirects)
         }
         return .administer(.describeCluster(as: form))
