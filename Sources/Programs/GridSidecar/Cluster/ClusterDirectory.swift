@@ -138,9 +138,7 @@ final class ClusterDirectory: Sendable {
             return plane.perform(clusterQuery, completion)
         }
         findTopology(on: plane) { _ in
-            let slots = self.slots(for: whole)
-            // A share that the node does not own is counted key by key, whereas the members can add up the whole.
-            plane.perform(slots?.count == KeySlot.count ? whole : .share(whole, slots: slots), completion)
+            plane.perform(.share(whole, slots: self.slots(for: whole)), completion)
         }
     }
 
