@@ -94,6 +94,20 @@ struct RequestChainTests {
         #expect(cluster.held(key, at: entry) == (entry == 1 ? "xy" : nil))
     }
 
+    @Test("A change that spares a lock has no effect, and neither have its followers", arguments: [1, 2])
+    func sparedLock(entry: Int) {
+        let taking = EntryUpdate(key: key, condition: .ifAbsent, value: .store(Array("mine".utf8)))
+        Client([.update(taking, concern: .one)], at: entry, of: cluster).wait(milliseconds: 10)
+        var release = EntryUpdate(key: key, value: .store(Array("free".utf8)))
+        release.sparesLock = true
+
+        let client = Client([.update(release, concern: .one)] + requests("+a"), at: entry, of: cluster)
+        client.wait(milliseconds: 0)
+
+        #expect(cluster.answers[entry]?.values.count(where: \.hasSparedLock) == 1)
+        #expect(cluster.held(key, at: 0) == "mine")
+    }
+
     @Test("An entry node that owns the key gets a small value back only at both ends of a chain")
     func fewCopies() {
         for owner in 0..<2 { cluster.plant(String(repeating: "x", count: 100), key, at: owner) }

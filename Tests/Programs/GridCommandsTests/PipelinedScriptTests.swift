@@ -20,25 +20,23 @@ struct PipelinedScriptTests {
         client.holdsAnswers = true
     }
 
-    @Test("Scripts of different keys are under way together, with one request each")
-    func together() {
+    @Test("Scripts of different keys run one after the other, with one request each")
+    func inTurn() {
         client.pipeline(["a", "b", "c", "b"].map { "EVAL \(Self.increment) 1 \($0)" })
 
-        #expect(client.keysUnderWay == ["a", "b", "c"])
+        #expect(client.keysUnderWay == ["a"])
         #expect(client.drain { $0 - 1 } == ":1\r\n:1\r\n:1\r\n:2\r\n")
         #expect(client.requests.count == 4)
     }
 
-    @Test(
-        "A script runs beside earlier commands, and beside later ones only if it is proven to keep to its key"
-    )
+    @Test("A script waits for earlier commands, and later ones wait for it")
     func barrier() {
         client.pipeline([
             "SET a 5", "EVAL \(Self.increment) 1 b", "GET c", "EVAL \(Self.incrementOfArgument) 1 d d",
             "GET e",
         ])
 
-        #expect(client.keysUnderWay == ["a", "b", "c", "d"])
+        #expect(client.keysUnderWay == ["a"])
         #expect(client.drain { $0 - 1 } == "+OK\r\n:1\r\n$-1\r\n:1\r\n$-1\r\n")
 
         client.pipeline(["SET a 5", "EVAL \(Self.increment) 1 a"])
@@ -47,7 +45,7 @@ struct PipelinedScriptTests {
         #expect(client.drain { $0 - 1 } == "+OK\r\n:6\r\n")
     }
 
-    @Test("After a script that may use other keys, only commands for its own key go with it")
+    @Test("After a script, only commands for its own key go with it")
     func confinement() {
         client.takesChains = true
         let script = "EVAL \(Self.incrementOfArgument) 1 a a"

@@ -149,6 +149,7 @@ struct RequestBatch: Sendable {
             if rule.hasOperand { operandByteCount = operand.count }
             if rule.editsBits { capabilities.insert(.bitFields) }
             if rule.boundsCounter { capabilities.insert(.counterBounds) }
+            if rule.sparesLock { capabilities.insert(.sparedLocks) }
             if rule.labelling != .none { capabilities.insert(.copyLeases) }
         case .script(let isReadOnly, _):
             task = isReadOnly ? .readOnlyScript : wantsCopy ? .scriptAndCopy : .script

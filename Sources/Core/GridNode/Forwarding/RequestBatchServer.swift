@@ -223,6 +223,7 @@ struct RequestBatchServer: ~Copyable {
                     &decision, operand: operand, forKey: key, fingerprint, executionGuard,
                     waking: &rpc.effects.wokenOutboxes)
             } catch {
+                defer { hasExecuted = error != .sparedLock }
                 return write(.failed(error))
             }
             guard isAnswered else {

@@ -118,11 +118,13 @@ extension RequestChain.Companions {
         for other in executed { tell(other.operation, other.answer) }
         for (id, answer) in zip(steps.isEmpty ? [id] : steps, answers) { tell(id, answer) }
         // The first attempt has stopped early, or there was none and the script is left to its caller. Nothing may overtake the rest.
-        let hasStopped = answers.contains(where: \.isDeferred) || answer == .decided(nil)
+        let hasStopped = answers.contains { $0.isDeferred || $0.hasSparedLock } || answer == .decided(nil)
         for other in settled { tell(other.operation, hasStopped ? .deferred : other.answer) }
         // Unless the blind write has been repeated, the effects of the first attempt may remain.
         let doubt = CacheAnswer.failed(.timedOut(answered: 0, required: 1, silent: []))
-        for id in followers { if case .failed = answer { tell(id, doubt) } else { tell(id, .deferred) } }
+        for id in followers {
+            if case .failed = answer, !answer.hasSparedLock { tell(id, doubt) } else { tell(id, .deferred) }
+        }
         guard let (write, followers) = restart else { return nil }
         guard !hasStopped else {
             for id in [write.id] + followers { tell(id, .deferred) }

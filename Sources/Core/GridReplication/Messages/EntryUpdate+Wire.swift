@@ -8,7 +8,8 @@ package import GridWire
 ///     key         as bytes
 ///     condition   0 always; 1 if present; 2 if absent; 3 and a version; 4 and an `ExpiryCondition` in one byte;
 ///                 5 and a signed bound in 64 bits, which the current integer, 0 without an entry, must not exceed
-///     flags       1 reports the previous entry; 2 the value begins with a label; 4 the same for a loader
+///     flags       1 reports the previous entry; 2 the value begins with a label; 4 the same for a loader;
+///                 8 spares an entry that was taken like a lock
 ///     expiry      0 never; 1 keep; 2 at, or 3 keep or begin at, and then milliseconds in 64 bits
 ///     action      0 keep; 1 delete; 2 store; 3 add, and a signed number in 64 bits; 4 append; 5 overwrite, and an offset;
 ///                 6 add a decimal number, and that as text; 7 edit bit fields; 40 operate on a collection; 41 only read one
@@ -39,7 +40,7 @@ extension WireWriter {
     /// Writes everything of an update but its key.
     package mutating func write(_ rule: UpdateRule, operand: Span<UInt8>) {
         write(rule.condition)
-        let flags = rule.labelling.rawValue << 1 | (rule.reportsPrevious ? 1 : 0)
+        let flags = rule.labelling.rawValue << 1 | (rule.reportsPrevious ? 1 : 0) | (rule.sparesLock ? 8 : 0)
         switch rule.expiry {
         case .never: write(flags, 0, rule.actionTag)
         case .keep: write(flags, 1, rule.actionTag)
@@ -96,8 +97,9 @@ extension WireReader {
         let expiry = try readExpiryChange()
         var rule = UpdateRule(
             try readAction(), condition: condition, expiry: expiry, reportsPrevious: flags & 1 != 0)
-        guard flags > 1 else { return rule }
-        guard let labelling = UpdateRule.Labelling(rawValue: flags >> 1),
+        rule.sparesLock = flags & 8 != 0
+        guard flags & ~8 > 1 else { return rule }
+        guard let labelling = UpdateRule.Labelling(rawValue: (flags & ~8) >> 1),
             rule.stores || rule.action == .delete
         else { throw .invalidValue(field: "update flags", value: UInt64(flags)) }
         rule.labelling = labelling

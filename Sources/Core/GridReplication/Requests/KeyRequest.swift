@@ -56,6 +56,20 @@ package struct KeyRequest: Sendable {
 
     /// Whether it replaces the entry, whatever that is.
     package var isBlindWrite: Bool { if case .update(let rule, _) = action { rule.isBlind } else { false } }
+
+    /// Sets ``UpdateRule/sparesLock`` of an update, unless its concern is `local`, which keeps no order.
+    package mutating func setSparesLock(_ sparesLock: Bool) {
+        guard case .update(var rule, let concern) = action, concern != .local else { return }
+        rule.sparesLock = sparesLock
+        action = .update(rule, concern)
+    }
+}
+
+extension OperationFailure {
+    /// The failure of an update that has spared a lock; see ``UpdateRule/sparesLock``.
+    ///
+    /// It borrows a case with which otherwise only reads fail.
+    package static var sparedLock: OperationFailure { .outdated }
 }
 
 extension CacheAnswer {
@@ -65,6 +79,9 @@ extension CacheAnswer {
     package var isDeferred: Bool {
         if case .failed(.postponed(let size)) = self { size.isUnknown } else { false }
     }
+
+    /// Whether this answer to an update is ``OperationFailure/sparedLock``.
+    package var hasSparedLock: Bool { if case .failed(.outdated) = self { true } else { false } }
 }
 
 /// Begins a request, whose answer is to come with `ticket`, or returns `false` if it has no room for it.

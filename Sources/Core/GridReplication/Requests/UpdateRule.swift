@@ -39,6 +39,10 @@ package struct UpdateRule: Hashable, Sendable {
     package var expiry: EntryUpdate.ExpiryChange
     package var reportsPrevious: Bool
     package var labelling = Labelling.none
+    /// Whether the update fails with ``OperationFailure/sparedLock`` if the entry was taken like a lock.
+    ///
+    /// A pipeline sets it while earlier requests for other keys are under way, which a release must not overtake.
+    package var sparesLock = false
 
     package init(
         _ action: Action, condition: EntryUpdate.Condition = .always,
@@ -154,7 +158,7 @@ extension EntryUpdate {
         self.init(
             key: key, condition: rule.condition, value: value, expiry: rule.expiry,
             reportsPrevious: rule.reportsPrevious)
-        labelling = rule.labelling
+        (labelling, sparesLock) = (rule.labelling, rule.sparesLock)
     }
 
     package var rule: UpdateRule {
@@ -171,7 +175,7 @@ extension EntryUpdate {
             case .edit(.operate(_, let isRead)): .operate(isRead: isRead)
             }
         var rule = UpdateRule(action, condition: condition, expiry: expiry, reportsPrevious: reportsPrevious)
-        rule.labelling = labelling
+        (rule.labelling, rule.sparesLock) = (labelling, sparesLock)
         return rule
     }
 

@@ -43,7 +43,7 @@ package struct EntryMetadata: Hashable, Sendable {
     package private(set) var isTombstone = false
     /// Whether the value is small and was written on a condition, so that it may be a lock; see ``Reprieves``.
     ///
-    /// Only eviction reads this flag. It is missing from a replica that came through a member running an older release.
+    /// Eviction and the order of pipelines depend on this flag. It is missing from a replica that came through a member running an older release.
     package let isClaimed: Bool
     package let encoding: Encoding
 

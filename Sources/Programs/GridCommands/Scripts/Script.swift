@@ -1,14 +1,7 @@
 private import CGridLua
-private import Synchronization
 
 /// A script of a client, and the digest by which clients name it.
 final class Script: Equatable, Sendable {
-    private enum Proof: UInt8, AtomicRepresentable {
-        case untried, found, failed
-    }
-
-    private static let maximumScannedByteCount = 16 << 10
-
     let text: [UInt8]
     /// The text as Lua gets it, with a `#!lua` header line turned into a comment.
     let code: [UInt8]
@@ -16,7 +9,6 @@ final class Script: Equatable, Sendable {
     /// The SHA-1 digest of the text in lower-case hexadecimal digits.
     let digest: String
     let habits = ScriptHabits()
-    private let proof = Atomic(Proof.untried)
 
     init(_ text: [UInt8]) {
         self.text = text
@@ -29,17 +21,6 @@ final class Script: Equatable, Sendable {
             }
             return String(decoding: unsafe digits.prefix(40).map { UInt8(bitPattern: $0) }, as: UTF8.self)
         }
-    }
-
-    /// Whether it is proven to use no key but its first; only then do later commands run beside it.
-    ///
-    /// The first use scans the text. Threads that do so together come to the same result.
-    var usesOnlyFirstKey: Bool {
-        let known = proof.load(ordering: .relaxed)
-        guard known == .untried else { return known == .found }
-        let isProven = code.count <= Self.maximumScannedByteCount && ScriptScanner(code).usesOnlyFirstKey
-        proof.store(isProven ? .found : .failed, ordering: .relaxed)
-        return isProven
     }
 
     static func == (left: Script, right: Script) -> Bool { left.text == right.text }

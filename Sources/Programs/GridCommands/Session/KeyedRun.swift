@@ -178,10 +178,12 @@ struct KeyedRun: ~Copyable {
         pipeline.beginCommand(spelling: spelling)
         _ = forEachKey(of: command, request, fingerprint) { index, fingerprint in
             withOperand(of: command, request, keyAt: index) {
+                let precedence = Precedence(of: command, operand: $0)
                 pipeline.add(
-                    KeyRequest(action, fingerprint), key: request.span(at: index), operand: $0,
-                    spelling: spelling,
-                    by: executor, at: now, waking: &woken)
+                    KeyRequest(action, fingerprint), isSignal: precedence != .plain,
+                    key: request.span(at: index), operand: $0, spelling: spelling, by: executor, at: now,
+                    waking: &woken)
+                if precedence == .lockAttempt { pipeline.confine(to: fingerprint) }
             }
             return true
         }
@@ -228,11 +230,12 @@ struct KeyedRun: ~Copyable {
         } else {
             pipeline.beginCommand(spelling: spelling)
             pipeline.add(
-                keyRequest, key: key.span, operand: call.span, spelling: spelling, by: executor, at: now,
+                keyRequest, isSignal: true, key: key.span, operand: call.span, spelling: spelling,
+                by: executor, at: now,
                 waking: &woken)
         }
         pipeline.endCommand(replying: .script, of: place, since: start, spelling: spelling, at: now)
-        if !asked.script.usesOnlyFirstKey { pipeline.confine(to: keyRequest.fingerprint) }
+        pipeline.confine(to: keyRequest.fingerprint)
         return true
     }
 

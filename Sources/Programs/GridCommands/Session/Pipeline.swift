@@ -1,5 +1,6 @@
 import GridCollections
 import GridDeterminism
+import GridIdentity
 import GridNode
 package import GridReplication
 import GridStore
@@ -10,7 +11,9 @@ import GridStore
 /// sees its commands in order, whatever is retried or sent to a stand-in. An update takes the requests that wait for it along as its
 /// followers; see ``GridReplication/KeyRequest/ChainPlace``.
 ///
-/// After a script that may use undeclared keys, only commands for its own key are added. If the primary declines a script, the session runs it.
+/// A *signal* waits for the earlier requests of all keys; see ``Precedence``. Only the primary knows whether a plain update changes a
+/// lock, so one that could overtake another key's request is told to spare a lock, and becomes a signal if it has. If the primary
+/// declines a script, the session runs it.
 ///
 /// Memory is bounded: the number of reads in flight depends on the size of recent values, or on the size that a postponed read has
 /// reported. A value that arrives while too much is buffered for earlier commands is dropped, and read again later.
@@ -48,6 +51,7 @@ struct Pipeline: Sendable {
         var request: KeyRequest
         let isUpdate: Bool
         var state: State
+        var isSignal = false
         /// How far behind this step the next one of its key lies, if that had to wait; otherwise 0.
         var successorDistance: UInt16 = 0
         var byteCount = 0
@@ -85,6 +89,10 @@ struct Pipeline: Sendable {
     private var firstTicket = 0
     /// No step before this one is ready.
     private var cursor = 0
+    /// All steps before this one have had their answers; ``findFirstOpen()`` advances it.
+    private var firstOpen = 0
+    /// Whether all members can spare locks, and when that was checked.
+    private var sparing = (isSupported: false, checkedAt: WallTime(milliseconds: 0))
     private var blockedCount = 0
     private var openUpdateCount = 0
     private var sentReadCount = 0
@@ -139,7 +147,7 @@ struct Pipeline: Sendable {
             && heldByteCount < byteLimit
     }
 
-    /// Whether a command for `keyCount` keys, of which this is the first, may be added as far as earlier scripts are concerned.
+    /// Whether a command for `keyCount` keys, of which this is the first, may be added as far as ``confine(to:)`` is concerned.
     @inline(__always)
     func admits(_ key: KeyFingerprint, keyCount: Int = 1) -> Bool {
         soleHash.map { $0 == key.hash && keyCount == 1 } ?? true
@@ -165,6 +173,23 @@ struct Pipeline: Sendable {
         }
     }
 
+    /// The first step without an answer, or the end of the steps.
+    @inline(__always)
+    private mutating func findFirstOpen() -> Int {
+        while firstOpen < steps.count, steps[firstOpen].state == .answered { firstOpen += 1 }
+        return firstOpen
+    }
+
+    /// The first step that could overtake an unanswered one for another key, or the end of the steps.
+    private mutating func findFirstOvertaking() -> Int {
+        let first = findFirstOpen()
+        var index = first
+        while index < steps.count, steps[index].hash == steps[first].hash || steps[index].state == .answered {
+            index += 1
+        }
+        return index
+    }
+
     // MARK: Adding
 
     /// Begins a command that was received as `spelling`; its steps and ``endCommand(replying:of:since:spelling:at:)`` follow.
@@ -176,30 +201,37 @@ struct Pipeline: Sendable {
     /// Adds a step, which gets its answer at once if this node has one and nothing earlier is in the way.
     @inline(__always)
     mutating func add(
-        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, spelling: Span<UInt8>,
-        by executor: Executor, at now: WallTime, waking woken: inout [Outbox]
+        _ request: KeyRequest, isSignal: Bool = false, key: Span<UInt8>, operand: Span<UInt8>,
+        spelling: Span<UInt8>, by executor: Executor, at now: WallTime, waking woken: inout [Outbox]
     ) {
+        var (request, isSignal) = (request, isSignal)
         let isUpdate = request.isUpdate
         let isBlocked = blocks(request.fingerprint.hash, isUpdate: isUpdate)
-        if !isBlocked, executor.replica.owns(request.fingerprint.slot),
-            let answer = executor.answer(request, key: key, operand: operand, at: now, waking: &woken)
-        {
-            return add(request, answered: answer)
+        let isBehind = isUpdate && findFirstOpen() < steps.count
+        if isBehind, sparing.checkedAt.milliseconds != now.milliseconds {
+            sparing = (executor.replica.ownership.isSupported(.sparedLocks), now)
+        }
+        if !isBlocked, !(isSignal && isBehind), executor.replica.owns(request.fingerprint.slot) {
+            if isBehind { request.setSparesLock(sparing.isSupported) }
+            if let answer = executor.answer(request, key: key, operand: operand, at: now, waking: &woken) {
+                guard isBehind, answer.hasSparedLock else { return add(request, answered: answer) }
+                isSignal = true
+            }
         }
         if answers.count == steps.count { answers.append(.missing) }
         if isUpdate { openUpdateCount += 1 }
+        let waits = isBlocked || isSignal && isBehind
+        if waits { blockedCount += 1 }
         if isBlocked { queue(behindLatestOf: request.fingerprint.hash) }
-        var request = request
         request.size = .unknown
         let step = Step(
-            request: request, isUpdate: isUpdate, state: isBlocked ? .blocked : .ready,
+            request: request, isUpdate: isUpdate, state: waits ? .blocked : .ready, isSignal: isSignal,
             key: keep(key, spelling: spelling), operand: keep(operand, spelling: spelling))
         steps.append(step)
     }
 
-    /// Counts the next step as blocked, and makes it the successor of the latest step of its key.
+    /// Makes the next step the successor of the latest step of its key.
     private mutating func queue(behindLatestOf hash: UInt64) {
-        blockedCount += 1
         var index = steps.count - 1
         while steps[index].hash != hash { index -= 1 }
         steps[index].successorDistance = UInt16(steps.count - index)
@@ -264,7 +296,8 @@ struct Pipeline: Sendable {
         let count = KeyRequest.maximumFollowerCount
         // The followers are counted only if they are likely to be consecutive.
         return blockedCount >= count && findRequest() && cursor + count < steps.count
-            && steps[cursor + count].hash == steps[cursor].hash && followerCount(of: cursor) == count
+            && steps[cursor + count].hash == steps[cursor].hash
+            && followerCount(of: cursor, overtakingFrom: findFirstOvertaking()) == count
     }
 
     /// What the session does when it can add no more commands for now.
@@ -279,36 +312,42 @@ struct Pipeline: Sendable {
 
     /// Hands over all requests that may be begun, until one is refused; a refused follower just goes on waiting.
     mutating func offerRequests(to begin: RequestOffer) {
+        let overtaking = openUpdateCount > 0 ? findFirstOvertaking() : steps.count
         while findRequest() {
             var index = cursor
-            let followerCount = steps[index].successorDistance == 0 ? 0 : followerCount(of: index)
+            let followerCount =
+                steps[index].successorDistance == 0 ? 0 : followerCount(of: index, overtakingFrom: overtaking)
             let place: KeyRequest.ChainPlace =
                 followerCount == 0 ? .none : .first(followerCount: UInt8(followerCount))
-            guard offer(index, as: place, to: begin) else { return isThrottled = true }
+            guard offer(index, as: place, mayOvertake: index >= overtaking, to: begin) else {
+                return isThrottled = true
+            }
             cursor &+= 1
             for _ in 0..<followerCount {
                 index += Int(steps[index].successorDistance)
                 guard steps[index].isUpdate || hasRoomForRead(at: index) else { break }
-                guard offer(index, as: .follower, to: begin) else { return }
+                guard offer(index, as: .follower, mayOvertake: index >= overtaking, to: begin) else { return }
                 blockedCount -= 1
             }
         }
     }
 
-    private func followerCount(of first: Int) -> Int {
+    private func followerCount(of first: Int, overtakingFrom overtaking: Int) -> Int {
         guard steps[first].isUpdate else { return 0 }
         var (index, count) = (first, 0)
         while count < followerLimit, steps[index].successorDistance > 0 {
             index += Int(steps[index].successorDistance)
-            guard steps[index].state == .blocked else { break }
+            guard steps[index].state == .blocked, !steps[index].isSignal || index < overtaking else { break }
             count += 1
         }
         return count
     }
 
     @inline(__always)
-    private mutating func offer(_ index: Int, as place: KeyRequest.ChainPlace, to begin: RequestOffer) -> Bool
-    {
+    private mutating func offer(
+        _ index: Int, as place: KeyRequest.ChainPlace, mayOvertake: Bool, to begin: RequestOffer
+    ) -> Bool {
+        if steps[index].isUpdate { steps[index].request.setSparesLock(mayOvertake && sparing.isSupported) }
         steps[index].request.chainPlace = place
         let (step, offset, ticket) = (steps[index], removedTranscriptCount, firstTicket &+ index)
         guard Self.offer(step, in: transcript, from: offset, ticket: ticket, to: begin) else { return false }
@@ -332,9 +371,17 @@ struct Pipeline: Sendable {
     /// Takes the answer to a request; returns whether there is now a request to begin or a reply to write.
     mutating func receive(_ answer: consuming CacheAnswer, for ticket: Int) -> Bool {
         let (index, byteCount) = (ticket - firstTicket, answer.valueByteCount)
-        if !steps[index].isUpdate { sentReadCount -= 1 }
+        if !steps[index].isUpdate {
+            sentReadCount -= 1
+        } else if answer.hasSparedLock, !steps[index].isSignal {
+            steps[index].isSignal = true
+            return takeBack(index)
+        }
         if steps[index].request.isFollower {
-            guard !answer.isDeferred else { return takeBack(index) }
+            guard !answer.isDeferred else {
+                followerLimit = max(followerLimit - 1, 1)
+                return takeBack(index)
+            }
             followerLimit = min(followerLimit + 1, KeyRequest.maximumFollowerCount)
         }
         if isToBeRepeated(index, answer, byteCount) {
@@ -346,9 +393,8 @@ struct Pipeline: Sendable {
         return cursor < steps.count || isOfFirstCommand(index)
     }
 
-    /// Lets a follower that had no effect wait again; returns whether there is now a request to begin.
+    /// Lets a request that had no effect wait again; returns whether there is now a request to begin.
     private mutating func takeBack(_ index: Int) -> Bool {
-        followerLimit = max(followerLimit - 1, 1)
         steps[index].state = .blocked
         blockedCount += 1
         unblock(after: index)
@@ -380,7 +426,7 @@ struct Pipeline: Sendable {
         return true
     }
 
-    /// Lets later requests for the key of a step begin.
+    /// Lets the requests begin that have waited for a step.
     @inline(__always)
     private mutating func finish(_ index: Int) {
         steps[index].state = .answered
@@ -389,6 +435,8 @@ struct Pipeline: Sendable {
         // Whatever waits behind an update that is under way goes on waiting.
         let next = index + Int(steps[index].successorDistance)
         if steps[next].state != .sent || !steps[next].isUpdate { unblock(after: index) }
+        let first = findFirstOpen()
+        if first < steps.count, steps[first].state == .blocked { unblock(after: first) }
     }
 
     @inline(__always)
@@ -405,11 +453,13 @@ struct Pipeline: Sendable {
     }
 
     private mutating func unblock(after answered: Int) {
-        let hash = steps[answered].hash
+        let (hash, first) = (steps[answered].hash, findFirstOpen())
         var isAnyOpen = false
         for index in firstStep..<steps.count
         where steps[index].hash == hash && steps[index].state != .answered {
-            if steps[index].state == .blocked, !steps[index].isUpdate || !isAnyOpen {
+            if steps[index].state == .blocked, !steps[index].isUpdate || !isAnyOpen,
+                !steps[index].isSignal || index == first
+            {
                 steps[index].state = .ready
                 blockedCount -= 1
                 cursor = min(cursor, index)
@@ -550,6 +600,7 @@ struct Pipeline: Sendable {
         steps.removeFirst(firstStep)
         if !isEmpty { answers.removeFirst(firstStep) }
         (firstTicket, cursor) = (firstTicket + firstStep, max(0, cursor - firstStep))
+        firstOpen = max(0, firstOpen - firstStep)
         transcript.removeFirst(firstByte)
         removedTranscriptCount += firstByte
         (firstCommand, firstStep, firstByte, removedByteCount) = (0, 0, 0, 0)
