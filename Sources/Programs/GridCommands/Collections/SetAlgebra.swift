@@ -1,10 +1,12 @@
 import GridCollections
+import GridNode
 import GridReplication
 import GridStore
 
 /// The union, intersection or difference of sets or sorted sets, which the entry node computes from their members.
 ///
-/// For a reply the keys are read concurrently, as for `MGET`. A result that is stored is computed in an ``OptimisticTransaction``.
+/// For a reply the keys are read as for `MGET`: at one instant if they have one primary.
+/// A result that is stored is computed in an ``OptimisticTransaction``.
 struct SetAlgebra: Sendable {
     enum Rule: Sendable {
         case union, intersection, difference
@@ -39,18 +41,36 @@ struct SetAlgebra: Sendable {
     }
 
     func reply(as reply: CollectionReply, to client: borrowing ClientState) -> CommandOutcome {
-        self.reply(as: reply, knowing: SetOperands(keys, of: kind, for: rule), to: client)
+        let operands = SetOperands(keys, of: kind, for: rule)
+        guard !client.isScripted, let place = client.placeOfJointRead(of: keys) else {
+            return self.reply(as: reply, knowing: operands, within: nil, to: client)
+        }
+        guard place == .here, let replica = client.facilities.replica,
+            let window = ReadWindow(over: keys, at: replica)
+        else { return transaction(replyingAs: reply) }
+        return self.reply(as: reply, knowing: operands, within: window, to: client)
+    }
+
+    private func transaction(replyingAs reply: CollectionReply) -> CommandOutcome {
+        let operands = SetOperands(keys, of: kind, for: rule)
+        return .runOptimistically(
+            OptimisticTransaction(of: keys) { workspace, client in
+                _ = workspace.finish(
+                    self.reply(as: reply, knowing: operands, within: nil, to: client), &client)
+            })
     }
 
     private func reply(
-        as reply: CollectionReply, knowing known: SetOperands, to client: borrowing ClientState
-    )
-        -> CommandOutcome
-    {
+        as reply: CollectionReply, knowing known: SetOperands, within window: ReadWindow?,
+        to client: borrowing ClientState
+    ) -> CommandOutcome {
         .proceed(known.requests(for: client)) { answers, client throws(CommandError) in
+            guard window?.areUnchanged(keys) != false else { return transaction(replyingAs: reply) }
             var operands = known
             try operands.receive(answers)
-            guard operands.isComplete else { return self.reply(as: reply, knowing: operands, to: client) }
+            guard operands.isComplete else {
+                return self.reply(as: reply, knowing: operands, within: window, to: client)
+            }
             let tally = combine(operands, ranked: kind == .sortedSet && reply != .number)
             var result = CollectionResult(number: Int64(min(tally.rows.count, limit)))
             for row in tally.rows where reply != .number {

@@ -170,7 +170,8 @@ struct KeyedRun: ~Copyable {
             return true
         }
         let keyCount = command.keyCount(in: request)
-        guard pipeline.hasRoom(forStepCount: keyCount), pipeline.admits(fingerprint, keyCount: keyCount)
+        guard pipeline.hasRoom(forStepCount: keyCount), pipeline.admits(fingerprint, keyCount: keyCount),
+            keyCount == 1 || !isJoint(command, request, client)
         else {
             return false
         }
@@ -191,6 +192,18 @@ struct KeyedRun: ~Copyable {
             replying: .keyed(command.reply), of: place, since: start, spelling: spelling, at: now)
         client.latestCommand = place
         return true
+    }
+
+    /// Whether a command of several keys is a ``JointCommand``, which runs alone.
+    @inline(never)
+    private func isJoint(
+        _ command: borrowing KeyedCommand, _ request: borrowing RESPRequest, _ client: borrowing ClientState
+    ) -> Bool {
+        guard command.rule == nil else { return client.changesJointly(at: replica) }
+        return client.readsOneCopy
+            && ReadWindow.place(ofKeyCount: request.count - 1, at: replica) {
+                KeySlot(of: request.span(at: $0 + 1))
+            } != nil
     }
 
     /// Takes a script with one key, which goes to its primary like any other request for one key.
@@ -247,8 +260,8 @@ struct KeyedRun: ~Copyable {
     ) -> Bool {
         guard replica.owns(fingerprint.slot) else { return false }
         guard case .single(let reply) = command.reply else {
-            guard case .combined(.values) = command.reply, client.readsOneCopy else { return false }
-            return writeValues(of: command, request, fingerprint, to: &client)
+            guard command.rule == nil else { return changeAll(by: command, request, &client, &woken) }
+            return client.readsOneCopy && readAll(by: command, request, fingerprint, &client)
         }
         let key = request.span(at: 1)
         if let rule = command.rule {
@@ -275,25 +288,75 @@ struct KeyedRun: ~Copyable {
         return visit.isAnswer
     }
 
-    private func writeValues(
-        of command: borrowing KeyedCommand, _ request: borrowing RESPRequest, _ first: KeyFingerprint,
-        to client: inout ClientState
+    /// Changes several keys in one transaction, if this node is the primary of all.
+    @inline(never)
+    private func changeAll(
+        by command: borrowing KeyedCommand, _ request: borrowing RESPRequest, _ client: inout ClientState,
+        _ woken: inout [Outbox]
+    ) -> Bool {
+        let count = command.keyCount(in: request)
+        guard let rule = command.rule, case .combined(let reply) = command.reply,
+            (2...SlotJoining.maximumKeyCount).contains(count), client.changesJointly(at: replica)
+        else { return false }
+        var steps: [SlotTransaction.Step] = []
+        steps.reserveCapacity(count)
+        for number in 0..<count {
+            let index = command.index(ofKey: number)
+            let (key, operand) = (request.bytes(at: index), rule.stores ? request.bytes(at: index + 1) : [])
+            guard replica.owns(KeySlot(of: key.span)),
+                operand.count <= replica.store.maximumValueByteCount(forKey: key.span)
+            else { return false }
+            steps.append(.update(EntryUpdate(key: key, rule, operand: operand)))
+        }
+        switch executor.answer(client.decide(SlotTransaction(steps: steps)), at: now, waking: &woken) {
+        case .decided(let answers?): client.write(reply, answers)
+        case .failed(let failure): client.write(CommandError(failure, isUpdate: true))
+        case .decided(nil), .found, .missing, .updated, nil: return false
+        }
+        return true
+    }
+
+    /// Reads several keys from this node's store, unless one of them changes meanwhile.
+    private func readAll(
+        by command: borrowing KeyedCommand, _ request: borrowing RESPRequest, _ first: KeyFingerprint,
+        _ client: inout ClientState
     ) -> Bool {
         for index in 2..<request.count
         where !replica.slots.isAlone && !replica.owns(KeySlot(of: request.span(at: index))) {
             return false
         }
         let (maximum, now) = (client.configuration.maximumReplyByteCount, now)
+        let window = ReadWindow(at: replica)
+        if window.hasLocks {
+            for index in 1..<request.count where window.isLocked(request.span(at: index)) { return false }
+        }
+        var isComplete: Bool
         client.reply.hold()
-        client.reply.beginArray(count: request.count - 1)
-        let isComplete = forEachKey(of: command, request, first) { index, fingerprint in
-            let visit = replica.visitLocalValue(
-                forKey: request.span(at: index), fingerprint, hasPassed: { $0 <= now }
-            ) {
-                client.reply.writeBulk($0)
+        if case .combined(.values) = command.reply {
+            client.reply.beginArray(count: request.count - 1)
+            isComplete = forEachKey(of: command, request, first) { index, fingerprint in
+                let visit = replica.visitLocalValue(
+                    forKey: request.span(at: index), fingerprint, hasPassed: { $0 <= now }
+                ) {
+                    client.reply.writeBulk($0)
+                }
+                if case .missing = visit { client.reply.writeNull() }
+                return visit.isAnswer && client.reply.heldByteCount <= maximum
             }
-            if case .missing = visit { client.reply.writeNull() }
-            return visit.isAnswer && client.reply.heldByteCount <= maximum
+        } else {
+            var count: Int64 = 0
+            isComplete = forEachKey(of: command, request, first) { index, fingerprint in
+                replica.visitLocalEntry(forKey: request.span(at: index), fingerprint, part: .nothing, at: now)
+                {
+                    _, _ in count += 1
+                }.isAnswer
+            }
+            client.reply.writeInteger(count)
+        }
+        if request.count > 2, !window.isQuiet {
+            for index in 1..<request.count where isComplete {
+                isComplete = window.isUnchanged(request.span(at: index))
+            }
         }
         if isComplete { client.reply.release() } else { client.reply.forgetHeld() }
         return isComplete

@@ -150,6 +150,8 @@ enum CombinedReply: Hashable, Sendable {
     case foundCount
     /// `OK`.
     case okay
+    /// The number 1.
+    case one
     /// How many of the changes were made.
     case appliedCount
 
@@ -157,7 +159,7 @@ enum CombinedReply: Hashable, Sendable {
     var isOfUpdates: Bool {
         switch self {
         case .values, .foundCount: false
-        case .okay, .appliedCount: true
+        case .okay, .one, .appliedCount: true
         }
     }
 
@@ -187,6 +189,8 @@ enum CombinedReply: Hashable, Sendable {
             writer.writeInteger(Int64(answers.count { $0.entry != nil }))
         case .okay:
             writer.writeOkay()
+        case .one:
+            writer.writeInteger(1)
         case .appliedCount:
             writer.writeInteger(Int64(answers.count { $0.update.isApplied }))
         }

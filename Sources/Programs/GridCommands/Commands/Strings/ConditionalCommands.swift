@@ -82,10 +82,7 @@ enum ConditionalCommands {
             UpdateRule(.store, expiry: options.expiry ?? client.defaultExpiry)
         )
         let writes = pairs.map { client.change(EntryUpdate(key: $0.key, rule, operand: $0.value)) }
-        let storing = CommandOutcome.proceed(writes) { _, client in
-            client.reply.writeInteger(1)
-            return .replied
-        }
+        let storing = CommandOutcome.performAll(writes, then: .one)
         guard options.condition != .always else { return storing }
         return try OptimisticTransaction.ofOneCommand(pairs.map(\.key), &client) { _ in
             .proceed(pairs.map { .orderedRead(key: $0.key) }) { answers, client in

@@ -73,7 +73,7 @@ extension CommandTable {
             then: .isApplied)
     }
 
-    /// `MSET key value …`: the keys are written concurrently, not atomically.
+    /// `MSET key value …`; see ``JointCommand``.
     static func setMany(_ request: RESPRequest, _ client: borrowing ClientState) throws(CommandError)
         -> KeyedCommand
     {

@@ -43,8 +43,8 @@ struct CommandManual {
         incr key: Increments an integer by one.
         incrby key number: Increments an integer by a number.
         incrbyfloat key decimal: Increments a number by a decimal, in exact arithmetic.
-        mget key …: Returns the values of several keys, read concurrently.
-        mset (key value) …: Sets several keys, written concurrently.
+        mget key …: Returns the values of several keys.
+        mset (key value) …: Sets several keys atomically.
         msetex count (key value) … [NX | XX] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL]: Sets several keys with a TTL.
         msetnx (key value) …: Sets several keys only if none of them exists.
         psetex key milliseconds value: Sets a value with a TTL in milliseconds.

@@ -140,15 +140,16 @@ struct KeyedCommand: Sendable {
 
     /// Converts the command for the general path, on which it runs alone.
     ///
-    /// If a key is given twice, only its last value is written, because concurrent writes have no defined order.
+    /// If a key is given twice, only its last value is written, because separate writes have no defined order.
     func outcome(of request: RESPRequest, for client: borrowing ClientState) -> CommandOutcome {
         switch reply {
         case .single(let reply):
             return .perform(cacheRequest(forKeyAt: 1, in: request, of: client), then: reply)
         case .combined(.appliedCount)
-        where request.count > Self.groupCount && !client.isScripted && !client.transaction.isExecuting
+        where request.count - 1 > CrossSlotTransaction.maximumKeyCount && !client.isScripted
+            && !client.transaction.isExecuting
             && (1..<request.count).allSatisfy({ Replica.isValid(keyByteCount: request.range(at: $0).count) }):
-            return changeInGroups(from: 1, of: request, appliedCount: 0, for: client)
+            return changeInGroups(of: request, for: client)
         case .combined(let reply):
             var requests: [CacheRequest] = []
             var named: Set<[UInt8]> = []
@@ -163,8 +164,16 @@ struct KeyedCommand: Sendable {
     /// How many keys of a long `DEL` are processed at a time, because a request takes many times the memory of its key.
     private static let groupCount = 8_192
 
+    /// How often a long `DEL` goes over its keys at most; it must end even while clients keep filling the cache.
+    private static let maximumPassCount = 4
+
+    /// Deletes more keys than a transaction holds, as frameworks do that clear a cache by `KEYS` and one `DEL`.
+    ///
+    /// A pass may delete only a part of what a concurrent `MSET` has stored, so passes follow until one finds nothing. The reply
+    /// is the `firstCount`, which is that of the first pass.
     private func changeInGroups(
-        from start: Int, of request: RESPRequest, appliedCount: Int, for client: borrowing ClientState
+        from start: Int = 1, of request: RESPRequest, appliedCount: Int = 0, firstCount: Int? = nil,
+        passCount: Int = 1, for client: borrowing ClientState
     ) -> CommandOutcome {
         let end = min(start + Self.groupCount, request.count)
         var requests: [CacheRequest] = []
@@ -172,9 +181,15 @@ struct KeyedCommand: Sendable {
         return .proceed(requests) { answers, client in
             let count = appliedCount + answers.count { $0.update.isApplied }
             if end < request.count {
-                return changeInGroups(from: end, of: request, appliedCount: count, for: client)
+                return changeInGroups(
+                    from: end, of: request, appliedCount: count, firstCount: firstCount, passCount: passCount,
+                    for: client)
             }
-            client.reply.writeInteger(Int64(count))
+            if count > 0, passCount < Self.maximumPassCount {
+                return changeInGroups(
+                    of: request, firstCount: firstCount ?? count, passCount: passCount + 1, for: client)
+            }
+            client.reply.writeInteger(Int64(firstCount ?? count))
             return .replied
         }
     }
