@@ -59,6 +59,8 @@ extension GridCacheError: CustomStringConvertible {
             "other writers changed the key during each of \(attemptCount) attempts; nothing changed, try again"
         case .tooManyWatchers(let maximum):
             "the limit of \(maximum) watchers or watched prefixes is reached; watch one prefix instead of many keys"
+        case .tooManyKeys(let count, let maximum):
+            "\(count) keys are more than the \(maximum) that can be changed together; split the call"
         case .concurrentIteration:
             "two tasks iterate over one feed of changes; call changes() once for each task"
         case .snapshotFailed(let reason):

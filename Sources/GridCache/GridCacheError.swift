@@ -3,7 +3,7 @@ internal import GridReplication
 
 /// Why the cache could not do what it was asked to; a failure is never reported as a missing key.
 ///
-/// "Nothing changed" refers to the key that failed; a call that writes many keys is not atomic.
+/// If a call writes many keys with the concern `local`, "Nothing changed" refers only to the key that failed.
 @nonexhaustive
 public enum GridCacheError: Error, Hashable, Sendable {
     /// The options contradict one another or are out of range; one sentence for each problem.
@@ -74,6 +74,8 @@ public enum GridCacheError: Error, Hashable, Sendable {
     case cancelled(mayBeApplied: Bool)
     /// Loaders work without the cluster for the keys of these primaries, or for all keys if the member knows no owner.
     case degraded(silentMembers: [String])
+    /// A call names more keys than one transaction can change. Nothing changed.
+    case tooManyKeys(count: Int, maximum: Int)
 
     init(_ failure: OperationFailure) {
         switch failure {

@@ -7,7 +7,7 @@ struct CancellationTests {
     private static let writes: [@Sendable (GridCache) async throws -> Void] = [
         { try await $0.set("n:k", to: "2") },
         { try await $0.set("n:k", to: "2", concern: .all) },
-        { try await $0.set(["n:k": "2", "n:l": "2"]) },
+        { try await $0.set(["{n}:k": "2", "{n}:l": "2"]) },
         { try await $0.increment("n:k") },
         { try await $0.delete("n:k") },
         { try await $0.invalidate(tag: "t") },
@@ -57,26 +57,19 @@ struct CancellationTests {
         }
     }
 
-    @Test("A write of many keys that is cancelled between two of them does not say that nothing has changed")
-    func cancelledBetweenKeys() async throws {
-        struct Key: CacheBytes {
-            let name: String
-
-            func withCacheBytes<Result, Failure: Error>(_ body: (Span<UInt8>) throws(Failure) -> Result)
-                throws(Failure) -> Result
-            {
-                if name == "second" { withUnsafeCurrentTask { $0?.cancel() } }
-                return try name.withCacheBytes(body)
-            }
-        }
+    @Test("A write of many keys that is cancelled while it locks them changes none")
+    func cancelledWhileLocking() async throws {
         let rig = try ServiceRig()
-        try await rig.app.set(["first": "1", "second": "2"], concern: .all)
+        let keys = (0..<8).map { "k\($0)" }
+        rig.cluster[0].pause(for: .milliseconds(300))
 
-        await #expect(throws: GridCacheError.cancelled(mayBeApplied: true)) {
-            try await rig.app.delete([Key(name: "first"), Key(name: "second")], concern: .all)
+        let error = await rig.error(cancellingAfter: .milliseconds(100)) {
+            try await rig.app.set(Dictionary(uniqueKeysWithValues: keys.map { ($0, "1") }))
         }
 
-        #expect(try await rig.app.get(["first", "second"]) == [nil, Array("2".utf8)])
+        #expect(error as? GridCacheError == .cancelled(mayBeApplied: false))
+        try rig.cluster.settle()
+        #expect(try await rig.app.keyCount() == 0)
     }
 
     @Test("A call with many keys gives the same run for the same seed")

@@ -1,5 +1,6 @@
 internal import GridCollections
 internal import GridNode
+internal import GridReplication
 internal import GridStore
 
 // Many keys in one call.
@@ -24,25 +25,27 @@ extension GridCache {
         return values
     }
 
-    /// Stores many values, several at a time; it is not atomic.
+    /// Stores many values in one transaction; with the concern `local` each is a write of its own.
     ///
-    /// - Throws: the first ``GridCacheError``; any of the values may have been stored then.
+    /// - Throws: ``GridCacheError``; where that says that a write may have been applied, any of the values may be stored.
     public func set(
         _ entries: [some CacheBytes & Hashable: some CacheBytes], expiring expiry: Expiry = .standard,
         concern: WriteConcern? = nil
     ) async throws(GridCacheError) {
-        try await Array(entries).concurrentWrite(at: self) { (entry) throws(GridCacheError) in
-            try await self.set(entry.key, to: entry.value, expiring: expiry, concern: concern)
+        let updates = entries.map { key, value in
+            EntryUpdate(
+                key: naming.name(of: key), value: .store(value.copiedBytes),
+                expiry: expiryChange(expiry, of: key))
         }
+        try await JointWrite(cache: self, concern: concern ?? options.writeConcern).make(updates)
     }
 
-    /// Deletes many keys, several at a time; it is not atomic.
+    /// Deletes many keys in one transaction; with the concern `local` each is a write of its own.
     ///
-    /// - Throws: the first ``GridCacheError``; any of the keys may have been deleted then.
+    /// - Throws: ``GridCacheError``; where that says that a write may have been applied, any of the keys may be deleted.
     public func delete(_ keys: [some CacheBytes], concern: WriteConcern? = nil) async throws(GridCacheError) {
-        try await keys.concurrentWrite(at: self) { (key) throws(GridCacheError) in
-            try await self.delete(key, concern: concern)
-        }
+        try await JointWrite(cache: self, concern: concern ?? options.writeConcern)
+            .make(keys.map { EntryUpdate(key: naming.name(of: $0), value: .delete) })
     }
 
     /// Copies the values that this member has; returns the indices of the keys that need other members.

@@ -67,15 +67,13 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
         return try await entries.write(update)
     }
 
-    /// Stores many values, several at a time; it is not atomic.
+    /// Stores many values in one transaction; with the concern `local` each is a write of its own.
     ///
-    /// - Throws: the first error; any of the values may have been stored then.
+    /// - Throws: what the codec throws, and ``GridCacheError``, as the cache does for many values.
     public func set(_ values: [some CacheKey: Value], tags: [String] = [], expiring expiry: Expiry? = nil)
         async throws
     {
-        try await Array(values).concurrentWrite(at: entries.cache) {
-            try await set($0.key, to: $0.value, tags: tags, expiring: expiry)
-        }
+        try await jointWrite.make(values.map { try storing($1, under: $0, if: .always, tags: tags, expiry) })
     }
 
     /// Replaces the value of `key` by what `transform` makes of it; `nil` stands for no value.
@@ -106,13 +104,12 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
             EntryUpdate(key: entries.cache.naming.name(of: name(of: key)), value: .delete))
     }
 
-    /// Deletes many keys, several at a time; it is not atomic.
+    /// Deletes many keys in one transaction; with the concern `local` each is a write of its own.
     ///
-    /// - Throws: the first ``GridCacheError``; any of the keys may have been deleted then.
+    /// - Throws: ``GridCacheError``, as the cache does for many keys.
     public func delete(keys: [some CacheKey]) async throws(GridCacheError) {
-        try await keys.concurrentWrite(at: entries.cache) { (key) throws(GridCacheError) in
-            try await delete(key)
-        }
+        try await jointWrite.make(
+            keys.map { EntryUpdate(key: entries.cache.naming.name(of: name(of: $0)), value: .delete) })
     }
 
     /// Invalidates every value that was stored through the namespace, in about one round trip however many there are.
@@ -123,6 +120,10 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     }
 
     // MARK: Steps
+
+    private var jointWrite: JointWrite {
+        JointWrite(cache: entries.cache, concern: entries.writeConcern) { [entries] in entries.limit }
+    }
 
     @inlinable
     func name(of key: some CacheKey) -> [UInt8] { key.withKeyBytes { entries.name(of: $0) } }

@@ -151,7 +151,8 @@ extension GridCacheError {
         case .timedOut, .loadTimedOut: .gatewayTimeout
         case .ownersUnreachable, .stalenessUnproven, .outdated, .clockTooFarAhead, .overloaded, .notReady,
             .shutDown, .loadFailed, .recursiveLoad, .concurrentIteration, .cancelled, .degraded,
-            .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .needsUpgrade, .snapshotFailed:
+            .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .needsUpgrade, .snapshotFailed,
+            .tooManyKeys:
             .serviceUnavailable
         }
     }

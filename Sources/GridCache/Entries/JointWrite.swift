@@ -1,0 +1,92 @@
+internal import GridDeterminism
+internal import GridNode
+internal import GridReplication
+
+/// Stores or deletes the keys of one call in a transaction, so that racing calls leave no mixture.
+struct JointWrite: Sendable {
+    let cache: GridCache
+    let concern: WriteConcern
+    /// Returns the limit of a request that begins now.
+    var limit: @Sendable () -> CallLimit = { CallLimit() }
+
+    /// Makes unconditional updates; with the concern `local` each by itself, because that waits for no other member.
+    func make(_ updates: [EntryUpdate]) async throws(GridCacheError) {
+        guard updates.count > 1, concern != .local, let joining = SlotJoining(at: cache.replica) else {
+            return try await updates.concurrentWrite(at: cache) { (update) throws(GridCacheError) in
+                _ = try await cache.write(update, concern, within: limit())
+            }
+        }
+        guard updates.count <= CrossSlotTransaction.maximumKeyCount else {
+            throw .tooManyKeys(count: updates.count, maximum: CrossSlotTransaction.maximumKeyCount)
+        }
+        let transaction: SlotTransaction
+        do throws(OperationFailure) {
+            transaction = try JointChange(updates, at: cache.replica).transaction
+        } catch {
+            throw GridCacheError(error)
+        }
+        // As for a single change, loads of the keys end now, and so do those that begin meanwhile.
+        for update in updates { cache.changeAttempts.noteChange(of: update.key) }
+        defer { for update in updates { cache.changeAttempts.noteChange(of: update.key) } }
+        switch try await outcome(of: transaction, joining: joining) {
+        case .decided(let answers?):
+            for case .failed(let failure) in answers { throw GridCacheError(failure) }
+        case .refused(let failure): throw GridCacheError(failure)
+        case .torn(let failure?) where failure.leavesWriteInDoubt: throw GridCacheError(failure)
+        case .torn, .decided(nil): throw .unanswered
+        }
+    }
+
+    private func outcome(of transaction: SlotTransaction, joining: SlotJoining)
+        async throws(GridCacheError) -> CrossSlotTransaction.Outcome
+    {
+        let (replica, slots) = (cache.replica, transaction.slots)
+        if transaction.steps.count <= SlotTransaction.maximumStepCount,
+            slots.count == 1 || replica.decidesTogether(slots, under: replica.ownership)
+        {
+            let answer = try await cache.sender.perform(
+                .transaction(transaction, concern: concern.core), within: limit())
+            if case .decided(let answers) = answer { return .decided(answers) }
+            // The slots may have just ceased to share a primary.
+            if case .failed(let failure) = answer, failure != .notReady { return .refused(failure) }
+        }
+        var parts = CrossSlotTransaction(
+            requiring: [], steps: transaction.steps, holder: replica.locks.makeHolder(),
+            concern: concern.core,
+            joining: joining)
+        var next = parts.begin()
+        while true {
+            switch next {
+            case .ended(let outcome): return outcome
+            case .ask(let requests):
+                // Once one part of the commit may have been sent, all must be.
+                let isCommit = requests.contains(where: \.isUpdate)
+                do throws(GridCacheError) {
+                    next = parts.receive(
+                        try await perform(
+                            requests, within: isCommit ? CallLimit(ignoresCancellation: true) : limit()))
+                } catch {
+                    await abandon(parts)
+                    throw error
+                }
+            }
+        }
+    }
+
+    /// Releases the locks; those of a primary that does not answer soon time out.
+    private func abandon(_ parts: CrossSlotTransaction) async {
+        var parts = parts
+        guard case .ask(let releases) = parts.abandon() else { return }
+        let brief = CallLimit(deadline: cache.now + cache.sender.graceTime, ignoresCancellation: true)
+        _ = try? await perform(releases, within: brief)
+    }
+
+    /// Begins with the last request, so that locks are released before a wait even if requests run one at a time.
+    private func perform(_ requests: [CacheRequest], within limit: CallLimit) async throws(GridCacheError)
+        -> [CacheAnswer]
+    {
+        try await Array(requests.reversed()).concurrentMap(at: cache) { (request) throws(GridCacheError) in
+            try await cache.sender.perform(request, within: limit)
+        }.reversed()
+    }
+}
