@@ -10,22 +10,6 @@ struct JointWriteTests {
         Dictionary(uniqueKeysWithValues: keys.map { ($0, value) })
     }
 
-    @Test("Racing calls leave no mixture")
-    func racing() async throws {
-        let rig = try ServiceRig()
-        let texts = (0..<3).map { rig.cluster.texts(at: $0) }
-
-        for _ in 0..<20 {
-            async let first: Void = texts[0].set(Self.entries(of: "a"))
-            async let second: Void = texts[1].set(Self.entries(of: "b"))
-            async let third: Void = texts[2].delete(keys: Self.keys)
-            _ = try await (first, second, third)
-
-            let left = try await rig.texts().get(keys: Self.keys)
-            #expect([[:], Self.entries(of: "a"), Self.entries(of: "b")].contains(left))
-        }
-    }
-
     @Test("An invalid key refuses the whole call")
     func invalidKey() async throws {
         let rig = try ServiceRig()

@@ -54,13 +54,22 @@ struct JointWrite: Sendable {
             requiring: [], steps: transaction.steps, holder: replica.locks.makeHolder(),
             concern: concern.core,
             joining: joining)
-        var next = parts.begin()
+        var (next, trustedUntil) = (parts.begin(), Instant.zero)
         while true {
             switch next {
             case .ended(let outcome): return outcome
             case .ask(let requests):
-                // Once one part of the commit may have been sent, all must be.
                 let isCommit = requests.contains(where: \.isUpdate)
+                if let locking = requests[0].locking, locking.act == .attempt {
+                    trustedUntil =
+                        cache.now + locking.span.trustedTime(writeTimeout: cache.options.writeTimeout)
+                }
+                // A lock may end before the commit arrives, so the keys are locked again, for longer.
+                guard !isCommit || requests.count == 1 || cache.now < trustedUntil else {
+                    next = parts.receive(requests.map { _ in .deferred })
+                    continue
+                }
+                // Once one part of the commit may have been sent, all must be.
                 do throws(GridCacheError) {
                     next = parts.receive(
                         try await perform(

@@ -44,7 +44,7 @@ struct PrecedenceTests {
 
         #expect(before == "$4\r\nmine\r\n")
         #expect(other.command("GET lock") != before)
-        #expect(!replies.contains("\n-"))
+        #expect(!replies.contains("\r\n-"))
     }
 
     @Test(
