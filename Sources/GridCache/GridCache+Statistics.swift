@@ -93,6 +93,8 @@ extension GridCache {
         public var waitingReplicationCount = 0
         /// Times that the fence of a tag or namespace has risen on this member.
         public var invalidationCount: UInt64 = 0
+        /// Invalidations that were forgotten because there were too many; each can make entries with other tags miss.
+        public var forgottenInvalidationCount: UInt64 = 0
         /// Memory for the fences of tags, in bytes.
         public var tagByteCount = 0
         /// Watchers of changes on this member.
@@ -189,6 +191,7 @@ extension GridCache.Statistics {
         syncedSlotCount = cache.replica.slots.syncedCount
         incompleteSlotCount = cache.replica.slots.incompleteCount
         invalidationCount = cache.replica.tags.invalidationCount
+        forgottenInvalidationCount = cache.replica.tags.fences.forgottenCount
         tagByteCount = cache.replica.tags.fences.byteCount
         watcherCount = cache.changeFeed.usage.watcherCount
         changeByteCount = cache.changeFeed.usage.byteCount + cache.replica.changeLog.byteCount

@@ -60,6 +60,26 @@ final class SnapshotTests: Sendable {
         await stop(second)
     }
 
+    @Test("Thousands of cleared namespaces stay cleared after a restart, and the others keep their values")
+    func clearedNamespaces() async throws {
+        let first = try await start()
+        for number in 0..<100 {
+            try await first[0].namespace("kept \(number)", of: Int.self).set("k", to: number)
+        }
+        try await first[0].namespace("cleared 0", of: Int.self).set("k", to: 0)
+        _ = try await first[0].snapshots.save()
+        for number in 0..<3_000 { try await first[0].clear(namespace: "cleared \(number)") }
+        await stop(first)
+
+        let second = try await start()
+
+        for number in 0..<100 {
+            #expect(try await second[0].namespace("kept \(number)", of: Int.self).get("k") == number)
+        }
+        #expect(try await second[0].namespace("cleared 0", of: Int.self).get("k") == nil)
+        await stop(second)
+    }
+
     @Test("Small and large collections are saved and restored", arguments: [3, 100])
     func collections(count: Int) async throws {
         let first = try await start()

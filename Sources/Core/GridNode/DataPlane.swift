@@ -670,7 +670,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .invalidation(let invalidation, let node) where kind == DataKind.invalidationAnswer:
             try invalidations.receive(&reader, from: node, for: invalidation, over: &rpc, at: now)
         case .fences(let peer) where kind == DataKind.fencesAnswer:
-            try fenceExchange.receive(&reader, from: peer, over: &rpc, at: now)
+            fenceExchange.receive(message, from: peer, over: &rpc, at: now)
         case .changes(let query, let node) where kind == DataKind.changesAnswer:
             try changes.receive(&reader, from: node, for: query, &barrier, over: &rpc, at: now)
         case .visibility(let node) where kind == DataKind.drainAnswer:

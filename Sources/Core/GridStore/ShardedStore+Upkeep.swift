@@ -68,8 +68,10 @@ extension ShardedStore {
     /// Whether there is no entry, not even a tombstone.
     package var isEmpty: Bool { shards.allSatisfy { shard in shard.withLock { $0.table.index.count == 0 } } }
 
-    /// Whether the store has ever held a tombstone, or removed a value that had expired.
-    package var hasHeldDeletions: Bool { shards.contains { shard in shard.withLock { $0.hasHeldDeletions } } }
+    /// Whether the store has ever held a tombstone, removed a value that had expired, or collected the fence of a tag.
+    package var hasHeldDeletions: Bool {
+        shared.tags.hasCollected || shards.contains { shard in shard.withLock { $0.hasHeldDeletions } }
+    }
 
     /// What the store holds and has done.
     package var statistics: StoreStatistics {

@@ -70,7 +70,8 @@ final class FallbackValues: Sendable {
 
     func finding(for key: FallbackValue.Key, at now: Moment) -> Finding? {
         guard let value = state.withLock({ $0.values[key] }), now.instant < value.end.instant,
-            now.wall < value.end.wall, !value.watch.hasChanged, !replica.tags.fences.covers(value.label)
+            now.wall < value.end.wall, !value.watch.hasChanged,
+            !replica.tags.fences.mayCover(loaded: value.label)
         else { return nil }
         return value.finding
     }

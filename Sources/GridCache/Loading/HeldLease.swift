@@ -47,7 +47,7 @@ struct HeldLease: Sendable {
     mutating func store(_ result: LoadResult, share: (_ isCurrent: Bool) -> Void) async -> Bool {
         entries.flights.remember(nil, for: lease.key, token: lease.token)
         if let tags = result.tags { lease.label.tags = tags }
-        guard !cache.replica.tags.fences.covers(lease.label) else {
+        guard !cache.replica.tags.fences.mayCover(loaded: lease.label) else {
             entries.state.count(.overtakenLoad)
             share(false)
             await release()

@@ -63,6 +63,10 @@ struct LoadRun: Sendable {
             state.permits.giveBack()
             return .success([])
         }
+        // However long the load takes, its results are checked against the fences that have risen meanwhile.
+        let collector = cache.replica.tags.collector
+        let hold = collector.hold()
+        defer { collector.release(hold) }
         if loader.choosesTags { cache.replica.tags.fences.noteForAllTags(basis: basis) }
         let (began, start) = (flights.nextNumber(), cache.wall)
         let attempts = indices.map { cache.changeAttempts.add(for: loader.keys[$0]) }
@@ -174,7 +178,8 @@ struct LoadRun: Sendable {
             // The watch begins before the check, so that one of them sees any change.
             let watch = KeyWatch(of: key, tags: label.tags, in: cache.replica.waits)
             let isCurrent =
-                flights.isCurrent(unleased: number, for: key) && !cache.replica.tags.fences.covers(label)
+                flights.isCurrent(unleased: number, for: key)
+                && !cache.replica.tags.fences.mayCover(loaded: label)
             if isCurrent, let outage {
                 entries.keepAsFallback(result, named: key, behind: label, outage: outage, watch)
             }

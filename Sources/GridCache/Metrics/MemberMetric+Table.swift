@@ -99,6 +99,12 @@ extension MemberMetric {
         ) {
             .count($0.cache.invalidationCount)
         },
+        MemberMetric(
+            .counter, "gridcache_forgotten_invalidations_total",
+            "Invalidations forgotten because there were too many; each can make entries with other tags miss."
+        ) {
+            .count($0.cache.forgottenInvalidationCount)
+        },
         MemberMetric(.gauge, "gridcache_tag_bytes", "Memory used for remembering invalidations.") {
             .count($0.cache.tagByteCount)
         },

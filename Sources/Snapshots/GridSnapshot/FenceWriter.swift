@@ -12,11 +12,15 @@ struct FenceWriter {
     private static let pause = Duration.milliseconds(750)
     /// A fence that is this much older than a snapshot is in its manifest, whatever the clocks and delays.
     private static let overlap = Duration.seconds(60)
+    /// A record repeats the earlier ones of its series, so a new series begins after this many invalidations.
+    private static let seriesLength: UInt64 = 4_096
 
     private let records: FenceRecords
     private let board: SnapshotBoard
     private var written: (flushes: FlushFences, tagRevision: UInt64)?
     private var previous: (name: String, series: UInt64)?
+    /// The position in the log of tag fences up to which earlier series have them.
+    private var seriesStart: UInt64 = 0
 
     private var host: any SnapshotHost { board.host }
 
@@ -31,9 +35,9 @@ struct FenceWriter {
         while !board.current.isStopped, !PlantedDefect.unsavedFence.isPlanted {
             await host.sleep(for: SnapshotBoard.tick)
             let current = (host.replica.store.flushFences, host.replica.tags.fences.revision)
-            guard written.map({ $0 != current }) ?? true, !board.current.isForeign,
-                SlotSyncStatus(of: host.replica)?.position == 0
-            else { continue }
+            let isWriter = !board.current.isForeign && SlotSyncStatus(of: host.replica)?.position == 0
+            host.replica.tags.collector.keepFences(after: isWriter ? seriesStart : nil)
+            guard isWriter, written.map({ $0 != current }) ?? true else { continue }
             do {
                 try await write()
                 written = current
@@ -51,10 +55,13 @@ struct FenceWriter {
         let since = parent.map { $0.time - Self.overlap } ?? WallTime(milliseconds: 0)
         var hash = StableHash(of: [replica.node])
         hash.combine(parent?.rawValue ?? 0)
+        hash.combine(seriesStart)
+        let end = replica.tags.fences.position
         previous = try await host.attempt {
-            [records, previous, series = hash.value, cluster = board.cluster] () throws(SnapshotError) in
+            [records, previous, seriesStart, series = hash.value, cluster = board.cluster] ()
+                throws(SnapshotError) in
             var record = SnapshotManifest(id: id, clusterName: cluster)
-            record.takeFences(of: replica)
+            record.takeFences(of: replica, after: seriesStart)
             record.tagFences.removeAll { $0.stamp.wall <= since }
             guard !record.tagFences.isEmpty || record.flushFences.latest.wall > since else { return previous }
             let name = try records.write(record, inSeries: series)
@@ -64,12 +71,13 @@ struct FenceWriter {
             }
             return (name, series)
         }
+        if end - seriesStart >= Self.seriesLength { seriesStart = end }
     }
 }
 
 extension SnapshotManifest {
-    mutating func takeFences(of replica: Replica) {
+    mutating func takeFences(of replica: Replica, after position: UInt64 = 0) {
         flushFences = replica.store.flushFences
-        tagFences = (0..<TagFences.segmentCount).flatMap(replica.tags.fences.fences)
+        tagFences = replica.tags.fences.fences(after: position).fences
     }
 }

@@ -37,6 +37,9 @@ struct SaveCoordinator: Sendable {
     /// Saves while the cluster serves, as a base if there is a deadline; `nil` when a later save has superseded this one.
     func save() async throws(SnapshotError) -> SnapshotEvent.Summary? {
         let (shelf, cluster) = (shelf, board.cluster)
+        // The manifest needs the fences for the entries that are invalidated after their parts were written.
+        let hold = host.replica.tags.collector.hold()
+        defer { host.replica.tags.collector.release(hold) }
         board.note(
             latest: try await attempt { () throws(SnapshotError) in
                 try shelf.latest { $0 == cluster }?.id
@@ -59,6 +62,8 @@ struct SaveCoordinator: Sendable {
 
     /// Completes the snapshot of a clean shutdown, whose shares the members write by themselves.
     func saveFinal(_ id: SnapshotID) async throws(SnapshotError) {
+        let hold = host.replica.tags.collector.hold()
+        defer { host.replica.tags.collector.release(hold) }
         let writtenByteCount = try await awaitShares(id, asking: .nothing) ?? 0
         _ = try await complete(id, isFinal: true, writtenByteCount: writtenByteCount)
     }

@@ -121,6 +121,14 @@ final class BoundedTable<Value: Sendable>: Sendable {
         }
     }
 
+    func removeAll(where isRemoved: (Value) -> Bool) {
+        for index in 0..<Self.segmentCount {
+            for element in segments[index].withLock({ $0.ring.removeAll(where: isRemoved) }) {
+                _ = uncount(element)
+            }
+        }
+    }
+
     private func uncount(_ element: Element) -> Element {
         usedByteCount.subtract(Int(element.byteCount), ordering: .relaxed)
         usedCount.subtract(1, ordering: .relaxed)

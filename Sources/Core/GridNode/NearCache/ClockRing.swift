@@ -97,6 +97,12 @@ struct ClockRing<Value: Sendable>: Sendable {
         return removed
     }
 
+    mutating func removeAll(where isRemoved: (Value) -> Bool) -> [Element] {
+        places.filter { $0.value.map(isRemoved) == true }.compactMap { element in
+            index(of: element.hash).map { remove(at: $0) }
+        }
+    }
+
     private mutating func place(_ element: Element) {
         var index = home(of: element.hash)
         while isTaken(index) { index = next(after: index) }

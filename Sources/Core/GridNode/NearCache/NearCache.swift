@@ -172,6 +172,12 @@ package final class NearCache: Sendable {
         }
     }
 
+    /// Frees the copies whose tags were invalidated, which reads otherwise only pass over.
+    func removeInvalidated() {
+        let fences = LabelledEntries(of: store).fences
+        places.removeAll { $0.copy?.entry.parsedLabel.map(fences.covers) == true }
+    }
+
     func followMemoryLimit() {
         places.setLimit(
             min(settings.limitInBytes ?? store.memoryLimitInBytes / 32, store.memoryLimitInBytes / 8))

@@ -9,29 +9,36 @@ import GridWire
 
 /// Anti-entropy for the fences of tags: brings them to members that have joined, have come back, or have missed an invalidation.
 ///
-/// One data plane of a node runs it, once the node has a fence. It sends one digest of all fences. If the peer's differs, the
-/// peer answers with the digests of its segments, and this node sends the segments that differ, a few at a time. The node does
-/// that at once with a member that has joined or missed an invalidation, and with one other member each second.
+/// One data plane of a node runs it, once the node has a fence. It knows how much of this node's log of fences each member has
+/// confirmed, and sends the rest: at once to a member that has joined or missed an invalidation, and to one other member each second.
+///
+/// Digests would save bytes. But those of two members differ for as long as invalidations go on, and so never show which fences
+/// everyone has, which the ``FenceCollector`` must know.
 struct FenceExchange: ~Copyable {
-    /// One walk through all segments with one member.
-    private struct Pass: Sendable {
-        let peer: NodeID
-        /// How many segments are done.
-        var doneCount = 0
-        var isUnderWay = false
+    private struct Peer: Sendable {
+        let id: NodeID
+        var confirmedPosition: UInt64 = 0
+        var isDue = true
+        /// The message that is under way: the position up to which it is complete, and its latest stamp.
+        var sent: (position: UInt64, stamp: HybridTimestamp)?
     }
+
+    /// How often the next member has its turn.
+    static var turn: Duration { interval * intervalsPerTurn }
 
     private static let interval = Duration.milliseconds(250)
     private static let intervalsPerTurn = 4
-    /// The number of segments in one message, which then takes at most 280 KB.
-    private static let segmentsAtOnce = 16
+    /// The number of fences in one message, which then takes 70 KB; members accept four times as many.
+    private static let fencesAtOnce = 4_096
+    /// How many digests a member of release 0.5.0 expects.
+    private static let digestCount = 256
 
     private(set) var nextDeadline = Instant.distantFuture
 
     private let replica: Replica
     private let timeout: Duration
-    private var passes: [Pass] = []
-    /// The members that have had a pass, or are due for one.
+    /// The other members of the placement `known`, by their indexes in it.
+    private var peers: [Peer?] = []
     private var known = PlacementTable.empty
     private var intervalCount = 0
 
@@ -50,99 +57,92 @@ struct FenceExchange: ~Copyable {
     }
 
     mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
+        // Fences may have come from a snapshot.
+        if nextDeadline == .distantFuture { claim(at: now) }
         guard nextDeadline <= now.instant else { return }
         nextDeadline = now.instant + Self.interval
         intervalCount += 1
         let ownership = replica.ownership
-        let (table, others) = (ownership.table, ownership.others)
-        let formerIndexes = table.indexes(in: known)
-        var due = replica.tags.takeMissed() + ownership.nodes(others.filter { formerIndexes[Int($0)] == nil })
-        known = table
+        let (formerIndexes, former) = (ownership.table.indexes(in: known), peers)
+        known = ownership.table
+        peers = known.members.enumerated().map { index, member in
+            guard index != ownership.localIndex.map(Int.init) else { return nil }
+            return formerIndexes[index].flatMap { former[Int($0)] } ?? Peer(id: member.id)
+        }
+        for node in replica.tags.takeMissed().compactMap(known.index(of:)) { peers[Int(node)]?.isDue = true }
+        let others = ownership.others
         if !others.isEmpty, intervalCount.isMultiple(of: Self.intervalsPerTurn) {
-            due += ownership.nodes([others[intervalCount / Self.intervalsPerTurn % others.count]])
+            peers[Int(others[intervalCount / Self.intervalsPerTurn % others.count])]?.isDue = true
         }
-        for peer in due where !passes.contains(where: { $0.peer == peer }) { passes.append(Pass(peer: peer)) }
-        for pass in passes where !pass.isUnderWay { send([], to: pass.peer, over: &rpc, at: now) }
+        for index in peers.indices { send(to: index, over: &rpc, at: now) }
+        let confirmed = peers.compactMap { $0?.confirmedPosition }.min()
+        replica.tags.collector.noteDelivered(upTo: confirmed ?? replica.tags.fences.position)
     }
 
-    /// Reads the digests of a member, and sends it the next segments that differ.
-    mutating func receive(
-        _ reader: inout WireReader, from peer: NodeID, over rpc: inout PeerRPC, at now: Moment
-    )
-        throws(WireError)
-    {
-        var theirs: [UInt64] = []
-        for _ in 0..<(try reader.readCount(of: "digests", maximum: TagFences.segmentCount)) {
-            theirs.append(try reader.readUInt64())
-        }
-        guard let index = passes.firstIndex(where: { $0.peer == peer }) else { return }
-        let own = replica.tags.fences.digests
-        // Members that serve one joiner begin at different segments.
-        let start = Int(replica.origin.rawValue) % own.count
-        var segments: [Int] = []
-        while theirs.count == own.count, passes[index].doneCount < own.count,
-            segments.count < Self.segmentsAtOnce
-        {
-            let segment = (start + passes[index].doneCount) % own.count
-            passes[index].doneCount += 1
-            if own[segment] != theirs[segment], own[segment] != 0 { segments.append(segment) }
-        }
-        guard !segments.isEmpty else {
-            passes.remove(at: index)
-            return
-        }
-        send(segments.flatMap(replica.tags.fences.fences(ofSegment:)), to: peer, over: &rpc, at: now)
+    /// Takes the answer of a member, and sends it the next fences.
+    mutating func receive(_ answer: PeerMessage, from peer: NodeID, over rpc: inout PeerRPC, at now: Moment) {
+        guard let index = known.index(of: peer).map(Int.init), let sent = peers[index]?.sent else { return }
+        peers[index]?.sent = nil
+        // A member that has taken the fences has advanced its clock to them. One that has refused them gets them again.
+        guard answer.header.clock >= sent.stamp else { return fail(peer) }
+        peers[index]?.confirmedPosition = sent.position
+        send(to: index, over: &rpc, at: now)
     }
 
-    /// Restarts the pass with a member that cannot answer.
+    /// Notes that a member cannot answer; it gets the same fences again after the interval.
     mutating func fail(_ peer: NodeID) {
-        if let index = passes.firstIndex(where: { $0.peer == peer }) { passes[index] = Pass(peer: peer) }
+        guard let index = known.index(of: peer).map(Int.init) else { return }
+        peers[index]?.sent = nil
+        peers[index]?.isDue = true
     }
 
     /// Takes the fences of a peer.
     mutating func serve(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
-        let root = try reader.readUInt64()
+        let digest = try reader.readUInt64()
         var fences: [TagFences.Fence] = []
-        let maximum = Self.segmentsAtOnce * TagFences.fencesPerSegment
-        for _ in 0..<(try reader.readCount(of: "fences", maximum: maximum)) {
+        for _ in 0..<(try reader.readCount(of: "fences", maximum: 4 * Self.fencesAtOnce)) {
             fences.append(
                 TagFences.Fence(
                     tag: try reader.readUInt64(), stamp: HybridTimestamp(packed: try reader.readUInt64()),
                     isFloor: try reader.readUInt8() != 0))
         }
-        // Fences that are too far ahead of the clock are refused, and a later pass brings them again.
         _ = replica.tags.raise(fences, at: now.wall)
         claim(at: now)
-        let own = replica.tags.fences.digests
-        let digests = own.reduce(0, &+) == root ? [] : own
+        // A member of release 0.5.0 sends a digest first, and then the fences for which the answer has other digests than its own.
+        let digestCount = digest == 0 ? 0 : Self.digestCount
         rpc.reply(kind: DataKind.fencesAnswer, to: message.header.request, on: message.link, at: now) {
-            $0.writeCount(digests.count)
-            for digest in digests { $0.write(digest) }
+            $0.writeCount(digestCount)
+            for _ in 0..<digestCount { $0.write(UInt64(0)) }
         }
     }
 
-    private mutating func send(
-        _ fences: [TagFences.Fence], to peer: NodeID, over rpc: inout PeerRPC, at now: Moment
-    ) {
+    private mutating func send(to index: Int, over rpc: inout PeerRPC, at now: Moment) {
         let ownership = replica.ownership
-        guard let node = ownership.table.index(of: peer), rpc.member(node, of: ownership, supports: .labels),
-            let index = passes.firstIndex(where: { $0.peer == peer })
-        else { return passes.removeAll { $0.peer == peer } }
-        let root = replica.tags.fences.digests.reduce(0, &+)
+        guard var peer = peers[index], peer.isDue, peer.sent == nil,
+            let node = ownership.table.index(of: peer.id)
+        else { return }
+        defer { peers[index] = peer }
+        let (fences, end) = replica.tags.fences.fences(
+            after: peer.confirmedPosition, limit: Self.fencesAtOnce)
+        guard rpc.member(node, of: ownership, supports: .labels), end > peer.confirmedPosition else {
+            peer.isDue = false
+            return
+        }
         let request = rpc.ask(
-            ownership.addresses[Int(node)], kind: DataKind.fences, purpose: .fences(peer), at: now
+            ownership.addresses[Int(node)], kind: DataKind.fences, purpose: .fences(peer.id), at: now
         ) { writer in
-            writer.write(root)
+            writer.write(UInt64(0))
             writer.writeCount(fences.count)
             for fence in fences {
                 writer.write(fence.tag, fence.stamp.packed)
                 writer.write(UInt8(fence.isFloor ? 1 : 0))
             }
         }
-        guard let request else { return fail(peer) }
-        passes[index].isUnderWay = true
+        guard let request else { return }
+        peer.sent = (end, fences.lazy.map(\.stamp).max() ?? .zero)
+        peer.isDue = end < replica.tags.fences.position
         rpc.set(.request(request), at: now.instant + timeout)
     }
 }

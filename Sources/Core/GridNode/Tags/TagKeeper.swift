@@ -8,6 +8,7 @@ private import Synchronization
 /// The tag fences of this node, and the observers to notify when one rises; all threads share it.
 package final class TagKeeper: Sendable {
     package let fences: TagFences
+    package let collector = FenceCollector()
 
     private let clock: HybridLogicalClock
     private let waits: KeyWaits
@@ -49,7 +50,8 @@ package final class TagKeeper: Sendable {
 
     /// Returns `true` to the one data plane that is to exchange fences.
     func claimExchange() -> Bool {
-        fences.revision != 0 && !isExchangeClaimed.exchange(true, ordering: .relaxed)
+        fences.revision != 0 && !isExchangeClaimed.load(ordering: .relaxed)
+            && !isExchangeClaimed.exchange(true, ordering: .relaxed)
     }
 
     func noteMissed(by members: [NodeID]) {

@@ -53,6 +53,8 @@ struct EntryTable: ~Copyable {
     var fieldClock = FieldClock()
     /// Whether an invalidated entry may lie where the ``InvalidationSweep`` has passed.
     var hasNewInvalidEntries = false
+    /// The pages that invalidated entries were moved to; a pass of that sweep is complete only once it has returned there.
+    var pagesWithMovedInvalidEntries: [Int] = []
     /// Whether other shards have yet to make up for an entry that exceeds this one's share; see ``borrowMemory()``.
     var hasLoan = false
     private(set) var settings: ShardSettings
@@ -303,6 +305,9 @@ struct EntryTable: ~Copyable {
         arena.pages[target].keySpaces |= spaces
         arena.pages[target].removals = min(arena.pages[target].removals, arena.pages[number].removals)
         fieldExpiries.noteMove(from: number, to: target)
+        if location.entry.isInvalidated(by: shared.tags), !pagesWithMovedInvalidEntries.contains(target) {
+            pagesWithMovedInvalidEntries.append(target)
+        }
         retire(location.entry, at: reference, isReusable: false)
         return place
     }

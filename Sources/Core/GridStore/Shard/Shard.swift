@@ -15,7 +15,7 @@ struct Shard: ~Copyable {
     private(set) var journal = EditJournal()
     private var evictor = Evictor()
     private var expiry = ExpirySweep()
-    private var invalidations = InvalidationSweep()
+    private(set) var invalidations = InvalidationSweep()
     private var removals = RemovalSweep()
     private var fields = FieldExpirySweep()
     /// Only the counts of reads that were made within the lock.

@@ -13,6 +13,8 @@ struct InvalidationSweep {
     /// The revision of the fences when the latest pass began.
     private var revision: UInt64 = 0
     private var beganAt = WallTime(milliseconds: 0)
+    /// The revision of the fences when the latest complete pass began.
+    private(set) var sweptRevision: UInt64 = 0
 
     /// Continues the pass until `result` counts `budget` entries; returns `false` if the pass is not finished.
     mutating func sweep(
@@ -22,22 +24,34 @@ struct InvalidationSweep {
         if pageNumber == nil { beginIfDue(at: now, &table) }
         while let number = pageNumber, number < table.arena.pageCount {
             guard result.visitedCount < budget else { return false }
-            var placeIndex = 0
-            while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
-                result.visitedCount += 1
-                guard entry.isInvalidated(by: table.shared.tags) else { continue }
-                result.expiredCount += 1
-                evictor.end(entry, at: reference, now: now, &table)
-            }
+            sweep(page: number, at: now, result: &result, &evictor, &table)
             evictor.compact(page: number, &table)
             pageNumber = number + 1
         }
-        pageNumber = nil
+        while let number = table.pagesWithMovedInvalidEntries.popLast() {
+            guard pageNumber != nil, number < table.arena.pageCount else { continue }
+            sweep(page: number, at: now, result: &result, &evictor, &table)
+        }
+        if pageNumber.take() != nil { sweptRevision = revision }
         return true
+    }
+
+    private func sweep(
+        page number: Int, at now: WallTime, result: inout SweepResult, _ evictor: inout Evictor,
+        _ table: inout EntryTable
+    ) {
+        var placeIndex = 0
+        while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
+            result.visitedCount += 1
+            guard entry.isInvalidated(by: table.shared.tags) else { continue }
+            result.expiredCount += 1
+            evictor.end(entry, at: reference, now: now, &table)
+        }
     }
 
     private mutating func beginIfDue(at now: WallTime, _ table: inout EntryTable) {
         let latest = table.shared.tags.revision
+        if table.sums.labelledCount == 0 { sweptRevision = latest }
         guard table.sums.labelledCount > 0, latest != revision || table.hasNewInvalidEntries else { return }
         let pause = max(Self.leastPause, Self.pausePerEntry * (table.index.count * table.settings.shardCount))
         guard now < beganAt || beganAt + pause <= now else { return }

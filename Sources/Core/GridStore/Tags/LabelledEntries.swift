@@ -21,6 +21,21 @@ package struct LabelledEntries {
         for shard in store.shards { shard.withLock { $0.table.endObserver = observer } }
     }
 
+    /// Whether every write up to `stamp` has reached its owners, by the horizon up to which tombstones are dropped.
+    package func isPastHorizon(_ stamp: HybridTimestamp, at now: WallTime) -> Bool {
+        stamp.packed <= store.shared.horizon.forgottenStamp(at: now)
+    }
+
+    /// Whether the entries that were invalid at that revision of the ``fences`` are gone.
+    package func hasSwept(since revision: UInt64) -> Bool {
+        store.shards.allSatisfy { shard in shard.withLock { $0.invalidations.sweptRevision >= revision } }
+    }
+
+    /// Waits for the readers that may have found an entry before the sweep, and have yet to check its fences.
+    package func waitForReaders() {
+        for number in store.shards.indices { store.shared.readers.waitForReaders(ofShard: number) }
+    }
+
     /// Reads as ``ShardedStore/visitValue(forKey:_:hasPassed:_:)`` does, but is fastest for an entry with a label.
     ///
     /// The value is copied into `bytes`, unless the entry has the `known` version. It is static for `gridbench loading`: making an

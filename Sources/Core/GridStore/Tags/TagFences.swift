@@ -1,21 +1,19 @@
 private import GridCollections
-private import GridDeterminism
 package import GridVersioning
 private import Synchronization
 
-/// For each tag the stamp of its latest invalidation, in at most 4 MiB; readers take no lock.
+/// For each tag and namespace the stamp of its latest invalidation; readers take no lock.
 ///
-/// A tag belongs to one bucket, which remembers its seven latest fences and a floor: the stamp of the latest one that it has
-/// forgotten. The floor counts for every tag of the bucket, so forgetting causes misses and never a stale value. A bucket
-/// depends only on the set of fences that it has seen, not on their order; so members that exchange fences converge.
-///
-/// Namespaces have a segment of their own, which the invalidations of tags do not crowd.
-@safe package final class TagFences: Sendable {
-    // Memory safety: an address is zero, or that of `bucketCount` buckets of sixteen initialised words, which last as long as
-    // this object. A bucket has its floor in word 0, tags in words 1 to 7, and the stamp of each tag eight words further on.
-
+/// A fence stays until it is *collected*, because no entry below it is left anywhere. If too many wait for that, the oldest are
+/// *forgotten*: tags hash to buckets, and a forgotten fence raises the floor of its bucket. A floor counts for every tag of the bucket,
+/// so forgetting causes misses and never a stale value. Namespaces have buckets of their own.
+package final class TagFences: Sendable {
     /// One fence in the form that members exchange.
     package struct Fence: Hashable, Sendable {
+        enum Kind: Int, CaseIterable {
+            case tag, namespace, floor
+        }
+
         /// A ``TagID``; for a floor, any number that leads to its bucket.
         package let tag: UInt64
         package let stamp: HybridTimestamp
@@ -26,50 +24,59 @@ private import Synchronization
             self.stamp = stamp
             self.isFloor = isFloor
         }
+
+        var kind: Kind { isFloor ? .floor : tag & 1 == 1 ? .namespace : .tag }
+
+        fileprivate var key: UInt64 { isFloor ? TagFences.floorKey(of: tag) : tag }
     }
 
-    private typealias Words = UnsafeMutablePointer<Atomic<UInt64>>
+    /// How many of the latest fences of tags are never forgotten.
+    package static var rememberedTagCount: Int { 100_000 }
 
-    package static var segmentCount: Int { 256 }
-    package static var fencesPerSegment: Int { bucketCount * 8 }
-    private static var bucketCount: Int { 128 }
-    private static var segmentByteCount: Int { bucketCount * 128 }
-
-    private let addresses = InlineArray<256, Atomic<UInt>> { _ in Atomic(0) }
+    private let index = FenceIndex()
     private let latest = Atomic<UInt64>(0)
+    private let latestFloor = Atomic<UInt64>(0)
+    private let latestCollected = Atomic<UInt64>(0)
     private let changeCount = Atomic<UInt64>(0)
+    private let floorRiseCount = Atomic<UInt64>(0)
     /// The latest basis seen with each tag; tags are hashed to these cells, and may share one.
     private let bases = InlineArray<512, Atomic<UInt64>> { _ in Atomic(0) }
     /// The latest basis of a load whose tags are not known before its end.
     private let openBasis = Atomic<UInt64>(0)
-    /// The digest of each segment, or empty before the first fence; its lock also serialises all changes to buckets.
-    private let sums = Locked<[UInt64]>([])
+    /// Its lock also serialises all changes to the index.
+    private let log = Locked(FenceLog())
 
     package init() {}
 
-    deinit {
-        for index in addresses.indices { unsafe words(ofSegment: index)?.deallocate() }
-    }
-
-    /// Changes whenever a fence rises; zero before the first one.
+    /// Changes whenever a fence rises, or a sweep is asked for; zero before the first fence.
     package var revision: UInt64 { changeCount.load(ordering: .acquiring) }
 
-    /// How much memory the fences take.
-    package var byteCount: Int {
-        guard revision != 0 else { return 0 }
-        return addresses.indices.count { addresses[$0].load(ordering: .relaxed) != 0 } * Self.segmentByteCount
-    }
+    /// How many fences there are.
+    package var count: Int { log.withLock { $0.count } }
 
-    /// A digest of each segment, which is zero for an empty one.
-    package var digests: [UInt64] {
-        sums.withLock { $0.isEmpty ? Array(repeating: 0, count: Self.segmentCount) : $0 }
-    }
+    /// How often a floor has risen, because this member or another one has forgotten a fence.
+    package var forgottenCount: UInt64 { floorRiseCount.load(ordering: .relaxed) }
+
+    /// How much memory the fences take.
+    package var byteCount: Int { index.byteCount + log.withLock { $0.byteCount } }
+
+    /// The position of the latest rise in the ``FenceLog``.
+    package var position: UInt64 { log.withLock { $0.end } }
+
+    var hasCollected: Bool { latestCollected.load(ordering: .acquiring) != 0 }
 
     // MARK: Reading
 
     /// Whether an entry with this label is invalidated.
     package func covers(_ label: EntryLabel) -> Bool {
-        label.basis != .zero && label.tags.contains { stamp(of: $0.rawValue) >= label.basis.packed }
+        label.basis != .zero && label.tags.contains { covers($0.rawValue, asOf: label.basis.packed) }
+    }
+
+    /// Whether a value may be invalidated that has been outside the store since its basis, where no sweep could find it.
+    package func mayCover(loaded label: EntryLabel) -> Bool {
+        covers(label)
+            || !label.tags.isEmpty && label.basis != .zero
+                && label.basis.packed <= latestCollected.load(ordering: .acquiring)
     }
 
     /// Whether an entry with this stored label is invalidated.
@@ -77,17 +84,25 @@ private import Synchronization
     func covers(_ label: StoredLabel) -> Bool {
         let basis = label.basis
         guard basis <= latest.load(ordering: .acquiring) else { return false }
-        for index in 0..<label.tagCount where stamp(of: label.tag(index)) >= basis {
+        for index in 0..<label.tagCount where covers(label.tag(index), asOf: basis) {
             return true
         }
         return false
     }
 
-    /// All fences of a segment.
-    package func fences(ofSegment segment: Int) -> [Fence] {
-        sums.withLock { _ in
-            guard let words = unsafe words(ofSegment: segment) else { return [] }
-            return (0..<Self.bucketCount).flatMap { unsafe Self.fences(in: words + 16 * $0, segment, $0) }
+    /// A floor rises before its fences go, so a reader that no longer finds its tag finds the floor.
+    @inline(__always)
+    private func covers(_ tag: UInt64, asOf basis: UInt64) -> Bool {
+        index.stamp(of: tag) >= basis
+            || _slowPath(basis <= latestFloor.load(ordering: .acquiring)) && floor(of: tag) >= basis
+    }
+
+    /// Up to `limit` fences that have risen after `position`, and the position up to which they are complete.
+    package func fences(after position: UInt64 = 0, limit: Int = .max) -> (fences: [Fence], end: UInt64) {
+        log.withLock { log in
+            let records = log.records(after: position)
+            let end = records.dropFirst(limit).first.map { $0.position - 1 } ?? log.end
+            return (records.prefix(limit).map(\.fence).filter(isCurrent), end)
         }
     }
 
@@ -121,110 +136,95 @@ private import Synchronization
     // MARK: Raising
 
     /// Blocks changes to the fences until `body` returns; `body` may only call `covers` and note bases.
-    package func freeze(during body: () -> Void) { sums.withLock { _ in body() } }
+    package func freeze(during body: () -> Void) { log.withLock { _ in body() } }
 
     /// Joins a fence with those that are known; returns whether that has changed anything.
     @discardableResult
     package func raise(_ fence: Fence) -> Bool {
         guard fence.stamp != .zero, fence.tag != 0 else { return false }
-        let (segment, number) = Self.place(of: fence.tag)
-        return sums.withLock { sums in
-            if sums.isEmpty { sums = Array(repeating: 0, count: Self.segmentCount) }
-            let bucket = unsafe (words(ofSegment: segment) ?? allocate(segment)) + 16 * number
-            let before = unsafe Self.digest(of: bucket, segment, number)
-            latest.max(fence.stamp.packed, ordering: .releasing)
-            if fence.isFloor {
-                unsafe Self.raiseFloor(of: bucket, to: fence.stamp.packed)
-            } else {
-                unsafe Self.raise(fence.tag, to: fence.stamp.packed, in: bucket)
+        return log.withLock { log in
+            guard raise(fence, in: &log) else { return false }
+            // Forgetting rebuilds the index, so it waits for a batch.
+            if log.count(of: .tag) > Self.rememberedTagCount * 5 / 4 {
+                forget(
+                    .tag, keeping: Self.rememberedTagCount, before: HybridTimestamp(packed: .max), in: &log)
             }
-            let after = unsafe Self.digest(of: bucket, segment, number)
-            guard after != before else { return false }
-            sums[segment] &+= after &- before
-            changeCount.add(1, ordering: .releasing)
             return true
         }
     }
 
-    private static func raise(_ tag: UInt64, to stamp: UInt64, in bucket: Words) {
-        guard unsafe stamp > bucket[0].load(ordering: .relaxed) else { return }
-        if let way = unsafe way(of: tag, in: bucket) {
-            unsafe bucket[way + 8].max(stamp, ordering: .releasing)
-            return
+    private func raise(_ fence: Fence, in log: inout FenceLog) -> Bool {
+        let (stamp, known) = (fence.stamp.packed, index.stamp(of: fence.key))
+        guard stamp > known, stamp > floor(of: fence.tag) else { return false }
+        latest.max(stamp, ordering: .releasing)
+        if fence.isFloor {
+            latestFloor.max(stamp, ordering: .releasing)
+            floorRiseCount.add(1, ordering: .relaxed)
         }
-        if unsafe way(of: 0, in: bucket) == nil {
-            let oldest = (9...15).reduce(stamp) { unsafe min($0, bucket[$1].load(ordering: .relaxed)) }
-            unsafe raiseFloor(of: bucket, to: oldest)
-            guard oldest < stamp else { return }
-        }
-        guard let way = unsafe way(of: 0, in: bucket) else { preconditionFailure("no fence has made room") }
-        unsafe bucket[way + 8].store(stamp, ordering: .releasing)
-        unsafe bucket[way].store(tag, ordering: .releasing)
+        log.append(fence, isNew: known == 0)
+        if log.count > index.capacity { rebuildIndex(from: log) } else { index.set(stamp, of: fence.key) }
+        if log.isSparse { log.keep { isCurrent($0.fence) } }
+        changeCount.add(1, ordering: .releasing)
+        return true
     }
 
-    /// The floor rises first, so a reader that no longer finds its tag finds the floor.
-    private static func raiseFloor(of bucket: Words, to stamp: UInt64) {
-        unsafe bucket[0].max(stamp, ordering: .releasing)
-        for way in 1...7 where unsafe bucket[way + 8].load(ordering: .relaxed) <= stamp {
-            unsafe bucket[way].store(0, ordering: .releasing)
-        }
-    }
+    // MARK: Dropping
 
-    // MARK: Buckets
+    /// Has every shard sweep again; returns the revision to pass to ``LabelledEntries/hasSwept(since:)``.
+    package func askForSweep() -> UInt64 { changeCount.add(1, ordering: .releasing).newValue }
 
-    @inline(__always)
-    private func stamp(of tag: UInt64) -> UInt64 {
-        let (segment, number) = Self.place(of: tag)
-        guard let words = unsafe words(ofSegment: segment) else { return 0 }
-        let bucket = unsafe words + 16 &* number
-        if let way = unsafe Self.way(of: tag, in: bucket) {
-            let stamp = unsafe bucket[way + 8].load(ordering: .acquiring)
-            // Checks the tag again, because a writer may have reused the cell for another tag meanwhile.
-            if unsafe bucket[way].load(ordering: .acquiring) == tag { return stamp }
-        }
-        return unsafe bucket[0].load(ordering: .acquiring)
-    }
-
-    @inline(__always)
-    private static func place(of tag: UInt64) -> (segment: Int, bucket: Int) {
-        (tag & 1 == 1 ? 0 : 1 &+ Int((tag >> 8) % 255), Int(tag >> 1 & 127))
-    }
-
-    @inline(__always)
-    private static func way(of tag: UInt64, in bucket: Words) -> Int? {
-        for way in 1...7 where unsafe bucket[way].load(ordering: .acquiring) == tag { return way }
-        return nil
-    }
-
-    private static func fences(in bucket: Words, _ segment: Int, _ number: Int) -> [Fence] {
-        // A floor travels as a nonzero number that `place(of:)` maps back to this bucket; the added 255 vanishes in its modulo.
-        let name = UInt64(segment == 0 ? 1 : (segment + 254) << 8) | UInt64(number) << 1
-        return (0...7).compactMap { way in
-            let word = unsafe bucket[way].load(ordering: .relaxed)
-            guard word != 0 else { return nil }
-            guard way > 0 else {
-                return Fence(tag: name, stamp: HybridTimestamp(packed: word), isFloor: true)
+    /// Drops the fences that have not risen after `position`.
+    ///
+    /// - Precondition: no entry that they cover is left, and none can arrive.
+    package func collect(upTo position: UInt64) {
+        log.withLock { log in
+            for record in log.records.lazy.prefix(while: { $0.position <= position }) {
+                latestCollected.max(record.fence.stamp.packed, ordering: .releasing)
             }
-            return unsafe Fence(
-                tag: word, stamp: HybridTimestamp(packed: bucket[way + 8].load(ordering: .relaxed)))
+            log.keep { $0.position > position && isCurrent($0.fence) }
+            rebuildIndex(from: log)
         }
     }
 
-    private static func digest(of bucket: Words, _ segment: Int, _ number: Int) -> UInt64 {
-        unsafe fences(in: bucket, segment, number).reduce(0) {
-            $0 &+ StableHash.mix($1.tag ^ StableHash.mix($1.stamp.packed))
+    /// Forgets the fences of namespaces that are older than `bound`, and not among the latest `count`.
+    package func forgetNamespaces(keeping count: Int, before bound: HybridTimestamp) {
+        log.withLock { forget(.namespace, keeping: count, before: bound, in: &$0) }
+    }
+
+    private func forget(
+        _ kind: Fence.Kind, keeping count: Int, before bound: HybridTimestamp, in log: inout FenceLog
+    ) {
+        let excess = log.count(of: kind) - count
+        guard excess > 0 else { return }
+        let old = log.records.map(\.fence).filter { $0.kind == kind && $0.stamp < bound && isCurrent($0) }
+        guard !old.isEmpty else { return }
+        for fence in old.sorted(by: { $0.stamp < $1.stamp }).prefix(excess) {
+            _ = raise(Fence(tag: fence.tag, stamp: fence.stamp, isFloor: true), in: &log)
         }
+        log.keep {
+            isCurrent($0.fence) && ($0.fence.isFloor || $0.fence.stamp.packed > floor(of: $0.fence.tag))
+        }
+        rebuildIndex(from: log)
     }
 
-    @inline(__always)
-    private func words(ofSegment segment: Int) -> Words? {
-        unsafe Words(bitPattern: addresses[segment].load(ordering: .acquiring))
+    // MARK: The index
+
+    private func isCurrent(_ fence: Fence) -> Bool { index.stamp(of: fence.key) == fence.stamp.packed }
+
+    private func rebuildIndex(from log: FenceLog) {
+        index.replace(
+            with: log.records.lazy.map { (key: $0.fence.key, stamp: $0.fence.stamp.packed) }, count: log.count
+        )
     }
 
-    private func allocate(_ segment: Int) -> Words {
-        let words = Words.allocate(capacity: Self.bucketCount * 16)
-        for index in 0..<Self.bucketCount * 16 { unsafe (words + index).initialize(to: Atomic(0)) }
-        addresses[segment].store(UInt(bitPattern: words), ordering: .releasing)
-        return unsafe words
+    @inline(never)
+    private func floor(of tag: UInt64) -> UInt64 { index.stamp(of: Self.floorKey(of: tag)) }
+
+    /// The key of a floor in the index, which a tag shares as rarely as that of another tag.
+    ///
+    /// The division into buckets is part of the protocol, and of the snapshot format.
+    private static func floorKey(of tag: UInt64) -> UInt64 {
+        let bucket = (tag & 1 == 1 ? 0 : 1 + (tag >> 8) % 255) << 7 | (tag >> 1) & 127
+        return (bucket + 1) &* 0xD6E8_FEB8_6659_FD93
     }
 }
