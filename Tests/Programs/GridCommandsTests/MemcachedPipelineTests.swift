@@ -169,6 +169,46 @@ struct MemcachedPipelineTests {
         #expect(client.requests.count <= 2 * count + 12)
     }
 
+    @Test(
+        "An edit that loses every race takes a lock, succeeds, and releases it",
+        arguments: [
+            ("incr a 1|", "12|", "12"), ("decr a 1|", "10|", "10"), ("ma a v|", "VA 2|12|", "12"),
+            ("append a 0 0 1|0|", "STORED|", "110"), ("prepend a 0 0 1|2|", "STORED|", "211"),
+            ("touch a 100|", "TOUCHED|", "11"), ("gat 100 a|", "VALUE a 7 2|11|END|", "11"),
+            ("md a I|", "HD|", "11"),
+        ])
+    func hotItem(command: String, reply: String, value: String) {
+        let alone = node.connect(dialect: .memcached)
+        other.ask("set a 7 0 2|10|")
+        alone.interference = { [other] request in
+            guard case .update(let update, _) = request, case .store = update.value else { return }
+            other.ask("incr a 1|")
+        }
+
+        #expect(alone.ask(command) == reply)
+
+        #expect(other.ask("get a|") == "VALUE a 7 \(value.count)|\(value)|END|")
+        #expect(other.ask("set a 0 0 1|0|") == "STORED|")
+    }
+
+    @Test(
+        "An edit that finds nothing to do under its lock releases it",
+        arguments: [
+            ("delete a|", "NOT_FOUND|"),
+            ("set a 0 0 1|x|", "CLIENT_ERROR cannot increment or decrement non-numeric value|"),
+        ])
+    func releasedLock(rival: String, reply: String) {
+        let alone = node.connect(dialect: .memcached)
+        other.ask("set a 0 0 1|0|")
+        alone.interference = { [other] request in
+            if case .update = request { other.ask(rival) }
+        }
+
+        #expect(alone.ask("incr a 1|") == reply)
+
+        #expect(other.ask("set a 0 0 1|0|") == "STORED|")
+    }
+
     @Test("A write in doubt fails the commands that it covers, and is not repeated")
     func doubt() {
         other.ask("set a 0 0 1|0|")

@@ -130,11 +130,8 @@ def memcached_edits_of_one_key(stage: Stage) -> None:
         for head, number in itertools.pairwise(own)
         if head.startswith("VA ")
     )
-    refused = sum("too much contention" in line for own in replies for line in own)
     numbers, tokens = [number for number, _ in counted], [token for _, token in counted]
     stage.report(
-        f"{len(set(numbers))} numbers and {len(set(tokens))} tokens; {refused} of {6 * count} were refused",
-        holds=numbers == list(range(1, 6 * count - refused + 1))
-        and tokens == sorted(set(tokens))
-        and refused < count / 100,
+        f"{len(set(numbers))} numbers and {len(set(tokens))} tokens for {6 * count} increments",
+        holds=numbers == list(range(1, 6 * count + 1)) and tokens == sorted(set(tokens)),
     )

@@ -5,8 +5,8 @@ extension CommandError {
         CommandError("CLIENT_ERROR cannot increment or decrement non-numeric value")
     }
 
-    static var itemContended: CommandError {
-        CommandError("SERVER_ERROR too much contention on this item; try again later")
+    static var itemUnsettled: CommandError {
+        CommandError("SERVER_ERROR the owners disagree about this item; nothing was done, try again later")
     }
 
     /// The error as a line of the memcached text protocol; errors in Redis wording are translated.
@@ -23,7 +23,7 @@ extension CommandError {
     /// The same for the binary protocol.
     var binaryStatus: BinaryStatus {
         if self == .itemNotNumeric { return .notNumeric }
-        if self == .itemContended { return .busy }
+        if self == .itemUnsettled { return .busy }
         if memcachedLine == CommandError.itemTooLong.memcachedLine { return .tooLarge }
         if message.starts(with: "ERR invalid key".utf8) { return .invalidArguments }
         return switch String(decoding: message.prefix { $0 != UInt8(ascii: " ") }, as: UTF8.self) {

@@ -72,7 +72,12 @@ final class ItemHarness {
     /// Carries out a request as any client of the node would have it done.
     @discardableResult
     func answer(_ request: CacheRequest) -> CacheAnswer {
-        if case .transaction = request { return .decided([answer(.orderedRead(key: request.key))]) }
+        if case .transaction(let transaction, let concern) = request {
+            guard case .update(let update) = transaction.steps[0] else {
+                return .decided([answer(.orderedRead(key: request.key))])
+            }
+            return .decided([answer(.update(update, concern: concern))])
+        }
         var woken: [Outbox] = []
         return Executor(replica).answer(request, at: now, waking: &woken)
             ?? .failed(.valueTooLarge(byteCount: request.byteCount, maximum: 1_024))

@@ -74,7 +74,8 @@ struct ItemFetch: Sendable {
                 try receive(answers[0], for: claim, &client, finish)
             }
         case .found, .busy:
-            guard let entry else { throw .itemContended }
+            // Other writers have won every claim, and the key is missing again.
+            guard let entry else { return read(client, then: finish) }
             var held = HeldItem(entry, for: client)
             if case .busy = step { held.lease = .taken }
             // A lease may outlast the value under it.
