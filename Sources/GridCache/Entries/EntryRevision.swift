@@ -5,7 +5,8 @@ internal import GridStore
 
 /// A read-modify-write of one key, which is retried until no other writer has changed the key in between.
 struct EntryRevision {
-    private static let maximumAttemptCount = 10_000
+    /// The limit on attempts in a row that fail although the entry looks the same; conflicts with other writers have none.
+    private static let maximumFutileCount = 10_000
 
     let cache: GridCache
     let key: [UInt8]
@@ -28,7 +29,8 @@ struct EntryRevision {
     func carryOut(_ transform: ([UInt8]?) async throws -> [UInt8]?) async throws -> [UInt8]? {
         cache.changeAttempts.noteChange(of: key)
         var current = try await cache.fetch(.orderedRead(key: key), within: limit)
-        for _ in 0..<Self.maximumAttemptCount {
+        var futileCount = 0
+        while futileCount < Self.maximumFutileCount {
             let (label, isInvalidated) = try label(
                 replacing: current?.parsedLabel, adding: current == nil ? firstTags : [])
             let source = isInvalidated ? nil : current
@@ -40,10 +42,12 @@ struct EntryRevision {
             let result = try await cache.decide(update, concern, within: limit)
             if result.isApplied { return value }
             if CallLimit.isCancelled { throw CancellationError() }
-            current =
+            let next =
                 tags.isEmpty ? result.previous : try await cache.fetch(.orderedRead(key: key), within: limit)
+            futileCount = next?.version == current?.version ? futileCount + 1 : 0
+            current = next
         }
-        throw GridCacheError.contended(attemptCount: Self.maximumAttemptCount)
+        throw GridCacheError.contended(attemptCount: Self.maximumFutileCount)
     }
 
     /// The label for the new value, or `nil` to keep the existing one; and whether the old value has been invalidated.

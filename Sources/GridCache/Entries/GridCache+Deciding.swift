@@ -123,8 +123,8 @@ extension GridCache {
     /// there keeps its tags, and its expiry unless `expiry` is given.
     ///
     /// - Returns: the new value.
-    /// - Throws: what `transform` throws, ``GridCacheError/contended(attemptCount:)``, and what
-    ///   ``set(_:to:expiring:concern:)`` throws.
+    /// - Throws: what `transform` throws, and what ``set(_:to:expiring:concern:)`` throws. Other writers only delay the call;
+    ///   ``GridCacheError/contended(attemptCount:)`` means that the owners keep disagreeing about the entry.
     @discardableResult
     public func update(
         _ key: some CacheBytes, expiring expiry: Expiry? = nil, concern: WriteConcern? = nil,
