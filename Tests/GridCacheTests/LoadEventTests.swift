@@ -3,9 +3,11 @@ import Testing
 
 @Suite("Log events of loads", .timeLimit(.minutes(1)))
 struct LoadEventTests {
-    private struct Outage: Error {}
+    private struct Outage: Error {
+        let key = "secret"
+    }
 
-    @Test("A failed refresh and a value that does not encode are logged")
+    @Test("A failed refresh and a value that does not encode are logged, without the text of the error")
     func events() async throws {
         let (events, sink) = AsyncStream.makeStream(of: GridCache.Event.self)
         let cache = try GridCache(options: quickOptions(), logLevel: .warning) { sink.yield($0) }
@@ -21,7 +23,7 @@ struct LoadEventTests {
         sink.finish()
         let logged = await events.reduce(into: []) { $0.append($1) }
         #expect(logged.map(\.name) == ["load.refresh_failed", "load.not_stored"])
-        #expect(logged.first?.metadata == ["namespace": "n", "error": "Outage()"])
+        #expect(logged.first?.metadata == ["namespace": "n", "error": "Outage"])
         await cache.shutdown()
     }
 }

@@ -7,14 +7,25 @@ struct LoadEvents: Sendable {
 
     func refreshFailed(in namespace: String, _ error: any Error) {
         write(
-            LogEvent(.warn, "load.refresh_failed").with("namespace", namespace).with("error", "\(error)"),
+            LogEvent(.warn, "load.refresh_failed").with("namespace", namespace).with(
+                "error", Self.name(of: error)),
             per: namespace)
     }
 
     func notStored(in namespace: String, _ error: any Error) {
         write(
-            LogEvent(.warn, "load.not_stored").with("namespace", namespace).with("error", "\(error)"),
+            LogEvent(.warn, "load.not_stored").with("namespace", namespace).with(
+                "error", Self.name(of: error)),
             per: namespace)
+    }
+
+    /// Describes an error without its text if that may hold a key or a value, as the text of any error of the app may.
+    private static func name(of error: any Error) -> String {
+        guard let error = error as? GridCacheError else { return "\(type(of: error))" }
+        if case .undecodable = error { return "undecodable" }
+        if case .loadFailed = error { return "loadFailed" }
+        if case .recursiveLoad = error { return "recursiveLoad" }
+        return "\(error)"
     }
 
     func degraded(primary: String?) {
