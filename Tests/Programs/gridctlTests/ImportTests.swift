@@ -58,7 +58,7 @@ struct ImportTests {
                     "\xff\x1b\"a" (database 2, stream)
                 """#)
         #expect(summary.json(after: .zero).contains(#"{"name_percent_encoded": "%FF%1B%22a", "database": 2"#))
-        #expect(summary.isComplete)
+        #expect(summary.isComplete && !summary.hasEveryKey)
 
         for _ in 0..<1_000 { summary.note(.refused, .init(name: [0x6B])) }
         #expect(summary.text(after: .zero).hasSuffix("    \"k\"\n    and 990 more"))

@@ -44,11 +44,17 @@ class Stage:
 
     def omissions(self, source: object, *flags: str) -> dict[str, Any]:
         """The names, or else the count, of what was left out, by reason."""
-        summary = json.loads(self.run(source, "-o", "json", *flags))
-        return {
+        command = self.command(source, "-o", "json", *flags)
+        ended = subprocess.run(command, capture_output=True, timeout=300, check=False)
+        summary = json.loads(ended.stdout or "{}")
+        require(f"completeness after {ended.stdout!r}{ended.stderr!r}", summary.get("complete"), True)
+        omitted = {
             row["reason"]: sorted(example.get("name", "") for example in row["examples"]) or row["count"]
             for row in summary["omissions"]
         }
+        is_key_lost = bool(omitted.keys() & {"unsupported_type", "too_large", "invalid_key", "no_database"})
+        require(f"the exit status after {ended.stdout!r}{ended.stderr!r}", ended.returncode, int(is_key_lost))
+        return omitted
 
     def refuses(self, text: str, source: object, *flags: str, port: int | None = None) -> str:
         if text not in (output := self.run(source, *flags, status=1, port=port)):

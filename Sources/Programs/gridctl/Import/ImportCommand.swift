@@ -86,7 +86,7 @@ struct ImportCommand {
         if let failure = summary.failure { StandardStream.error.write("gridctl: \(failure)\n") }
         return CommandResult(
             text: wantsJSON ? summary.json(after: duration) : summary.text(after: duration),
-            isSuccess: isStrict ? summary.isLossless : summary.isComplete)
+            isSuccess: isStrict ? summary.isLossless : summary.hasEveryKey)
     }
 
     private func connect() throws(CommandProblem) -> ImportTarget {

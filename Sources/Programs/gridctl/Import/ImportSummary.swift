@@ -73,6 +73,12 @@ struct ImportSummary {
     /// Whether the import finished and left out nothing that another attempt could copy.
     var isComplete: Bool { failure == nil && omissions[.refused] == nil && omissions[.notReplayed] == nil }
 
+    /// Whether the import is complete, and left out no key because the target cannot hold it.
+    var hasEveryKey: Bool {
+        isComplete
+            && [.unsupportedType, .tooLarge, .invalidKey, .noDatabase].allSatisfy { omissions[$0] == nil }
+    }
+
     /// Whether the target has every wanted key as the source has it, as far as the import can tell.
     var isLossless: Bool { isComplete && !omissions.keys.contains(where: \.isLoss) }
 
