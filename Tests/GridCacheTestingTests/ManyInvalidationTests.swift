@@ -100,6 +100,8 @@ struct ManyInvalidationTests {
     func longLoad(isInvalidated: Bool) async throws {
         let rig = try LoadingRig { ($0.timeout, $0.leaseDuration) = (.seconds(600), .seconds(300)) }
         let (cluster, origin) = (rig.cluster, Origin(isHolding: true))
+        // A simulated member sweeps, and so collects, only while it has entries.
+        try await fill(cluster[0].cache, "kept")
         let texts = rig.texts()
         let call = Task {
             try await texts.get("k") {
