@@ -21,8 +21,8 @@ POPULATIONS: dict[str, Sequence[Argument]] = {
     "ZRANDMEMBER": ["ZRANGE", 0, -1, "WITHSCORES"],
     "RANDOMKEY": ["KEYS"],
 }
-# These take several requests to check, or look at all keys, which no transaction isolates in a cluster.
-NOT_QUEUED = {*SCANS, *POPULATIONS, "KEYS", "DBSIZE"}
+# These take several requests to check.
+NOT_QUEUED = {*SCANS, *POPULATIONS}
 LONG_SCORE = re.compile(rb"-?(?=[\d.]{16})\d+\.\d+(e[+-]\d+)?")
 MAXIMUM_SCAN_PAGES = 100_000
 

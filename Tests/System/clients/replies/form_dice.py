@@ -12,8 +12,8 @@ from Tests.System.rig.resp import Argument, Command
 MAXIMUM_DRAWS = 1_000
 # In the order of a pattern's range, and more than a plan has steps.
 CHANNELS = string.digits + string.ascii_lowercase
-# Their replies are random, take several requests, or depend on how a sum is rounded.
-LEFT_OUT = {*NOT_QUEUED, "INCRBYFLOAT", "HINCRBYFLOAT"}
+# Their replies are random, take several requests, count memcached's items, or depend on how a sum is rounded.
+LEFT_OUT = {*NOT_QUEUED, "KEYS", "DBSIZE", "INCRBYFLOAT", "HINCRBYFLOAT"}
 
 
 def _as_bytes(word: Argument) -> bytes:
@@ -59,7 +59,9 @@ class FormDice(CommandDice):
             is_relative = any(isinstance(word, Expiry) and word.is_relative for word in command)
             # Of two equal durations, the later one ends later only if the clock has ticked between them.
             is_racy = is_relative and bool({"GT", "LT"} & {*command})
-            if command[0] not in LEFT_OUT and is_allowed(str(command[0])) and not is_racy:
+            # For an absent key, Valkey refuses the duration and Redis does not look at it.
+            is_disputed = command[0] == "GETEX" and isinstance(command[-1], int) and command[-1] <= 0
+            if command[0] not in LEFT_OUT and is_allowed(str(command[0])) and not (is_racy or is_disputed):
                 return command
         raise AssertionError(f"no form of {choices} is allowed")
 

@@ -131,11 +131,8 @@ class PlanDice:
             wrappers[0] = Wrapper.TRANSACTION
         publishes = forms.SUBSCRIBING in self._features and not only_reads
         share = self._random.choice([0, 0.3, 1]) if publishes else 0
-        # A transaction that publishes is not atomic.
         return [
-            request(forms.PUBLISHING, wrapper)
-            if wrapper is not Wrapper.TRANSACTION and self._random.random() < share
-            else request(self._data, wrapper)
+            request(forms.PUBLISHING if self._random.random() < share else self._data, wrapper)
             for wrapper in wrappers
         ]
 
