@@ -7,6 +7,10 @@ other options.
 With `--plans`, a seed gives a plan instead: several clients use a cluster through its nodes and protocols,
 end their connections in every way, and meet slow and paused nodes and wrong clocks. The references are
 Valkey 9 and memcached. A plan that fails is shrunk, and printed with the command that repeats it.
+
+With `--races`, the clients of a plan act at once: they send transactions, scripts, commands on several keys
+and locked sections, with short TTLs and in bursts. Valkey 9 must give the same replies and the same final
+state in some serial order that the consistency contract allows.
 """
 
 import argparse
@@ -16,7 +20,7 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 
 from Tests.System.clients import references
-from Tests.System.clients.replies import plan_search
+from Tests.System.clients.replies import plan_search, race_search
 from Tests.System.clients.replies.command_dice import CommandDice
 from Tests.System.clients.replies.command_forms import DUMPS, FORM_SETS
 from Tests.System.clients.replies.comparison import NOT_QUEUED, Comparison, DifferenceError, RoundingError
@@ -91,6 +95,8 @@ def compare(title: str, ports: tuple[int, int], options: argparse.Namespace) -> 
 
 
 def check(options: argparse.Namespace) -> list[str]:
+    if options.races:
+        return race_search.check(options)
     if options.plans:
         return plan_search.check(options)
     with references.redis_server(options.redis_server) as reference:
@@ -115,7 +121,7 @@ if __name__ == "__main__":
     parser.add_argument("--forms", choices=list(FORM_SETS), default="redis-7", help="for another reference")
     parser.add_argument("--nodes", type=program.positive, nargs="+", default=[1, 4], help="default: 1 4")
     parser.add_argument(
-        "--seed", type=int, default=1, help="of the first sequence or plan (default: %(default)s)"
+        "--seed", type=int, default=1, help="of the first sequence, plan or race (default: %(default)s)"
     )
     parser.add_argument("--sequences", type=program.positive, default=200, help="default: %(default)s")
     parser.add_argument("--length", type=program.positive, default=300, help="default: %(default)s")
@@ -123,4 +129,5 @@ if __name__ == "__main__":
     parser.add_argument("--without", nargs="+", default=[], metavar="COMMAND", help="leave these out")
     parser.add_argument("--error-kinds", action="store_true", help="compare only the first word of errors")
     plan_search.add_options(parser)
+    race_search.add_options(parser)
     program.run(lambda: check(parser.parse_args()))

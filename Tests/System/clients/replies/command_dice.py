@@ -3,6 +3,7 @@
 import random
 import re
 from collections.abc import Callable, Iterator, Sequence
+from functools import cache
 from typing import TypeAlias
 
 from Tests.System.clients.replies.command_forms import DUMPS, FORM_SETS
@@ -34,6 +35,7 @@ class Kept(str):
     """An argument that is never damaged: GridCache has no empty key, and no command may block for long."""
 
 
+@cache
 def parse(form: str) -> Choices:
     return _parse(iter(re.findall(r"\w+|\S", form)))
 
@@ -60,6 +62,8 @@ class CommandDice:
         ]
         self._forms = [parse(form) for form in forms]
         self._key_count = KEYS_PER_TYPE
+        # The least and the most times that `{a}` comes.
+        self._repeats = (1, 3)
         self._latest_key = ""
         self._durations: set[int] = set()
         self._words: dict[str, Callable[[], Argument]] = {
@@ -114,7 +118,7 @@ class CommandDice:
             if isinstance(part, str):
                 arguments += self._draw(part)
                 continue
-            least, most = {"(": (1, 1), "[": (0, 1), "{": (1, 3)}[part[0]]
+            least, most = {"(": (1, 1), "[": (0, 1), "{": self._repeats}[part[0]]
             for _ in range(self.random.randint(least, most)):
                 arguments += self._expand(part[1])
         return arguments

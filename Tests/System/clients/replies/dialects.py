@@ -50,7 +50,7 @@ def store(protocol: Protocol, key: str, value: str) -> Request:
 
 def encoded(protocol: Protocol, requests: Sequence[Request], listens: bool = True) -> bytes:
     if protocol.is_resp:
-        return b"".join(encode(command) for request in requests for command in _unwrapped(request))
+        return b"".join(encode(command) for request in requests for command in unwrapped(request))
     if protocol is Protocol.HTTP:
         return b"".join(map(_http, commands_of(requests)))
     return b"".join(map(_memcached, commands_of(requests))) + (b"mn\r\n" if listens else b"")
@@ -62,7 +62,7 @@ def ask_reference(wire: Wire, protocol: Protocol, requests: Sequence[Request]) -
         return [_response(wire, command) for command in commands_of(requests)]
     wire.send(encoded(protocol, requests))
     if protocol.is_resp:
-        return [wire.reply() for request in requests for _ in _unwrapped(request)]
+        return [wire.reply() for request in requests for _ in unwrapped(request)]
     return [wire.reply()]
 
 
@@ -77,7 +77,7 @@ def compare(
         return
     pairs = zip(expected, actual, strict=True)
     for request in requests:
-        for command in _unwrapped(request):
+        for command in unwrapped(request):
             left, right = next(pairs)
             if command[0] in ("EXEC", "EVAL") and len(left.elements) == len(right.elements) > 0:
                 for inner in zip(request.commands, left.elements, right.elements, strict=True):
@@ -98,11 +98,11 @@ def require_equal(invariant: str, command: Command, expected: Value, actual: Val
         raise ViolationError(invariant, details) from None
 
 
-def _unwrapped(request: Request) -> Sequence[Command]:
+def unwrapped(request: Request) -> Sequence[Command]:
     if request.wrapper is Wrapper.TRANSACTION:
         return [["MULTI"], *request.commands, ["EXEC"]]
-    if request.wrapper is Wrapper.SCRIPT:
-        keys = sorted(keys_of(request.commands))
+    if request.wrapper is not Wrapper.NONE:
+        keys = sorted(keys_of(request.commands)) if request.wrapper is Wrapper.SCRIPT else []
         arguments = [word for command in request.commands for word in (len(command), *command)]
         return [["EVAL", _SCRIPT, len(keys), *keys, *arguments]]
     return request.commands

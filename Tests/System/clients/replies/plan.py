@@ -29,6 +29,7 @@ class Wrapper(enum.Enum):
     NONE = ""
     TRANSACTION = "transaction"
     SCRIPT = "script"
+    UNDECLARED_SCRIPT = "undeclared script"
 
 
 class Ending(enum.Enum):

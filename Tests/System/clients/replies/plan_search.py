@@ -54,6 +54,13 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     )
 
 
+def read_commands(server: str) -> set[str]:
+    """The names of the commands that change nothing."""
+    with references.redis_server(server) as port, closing(TypedClient((references.HOST, port))) as valkey:
+        names = valkey.call(["COMMAND", "LIST", "FILTERBY", "ACLCAT", "read"]).elements
+    return {name.text.decode().upper() for name in names}
+
+
 def check(options: argparse.Namespace) -> list[str]:
     if not options.binaries:
         raise CheckError("--plans needs --binaries")
@@ -71,12 +78,7 @@ def check(options: argparse.Namespace) -> list[str]:
 class _Search:
     def __init__(self, options: argparse.Namespace) -> None:
         self._options = options
-        with (
-            references.redis_server(options.redis_server) as port,
-            closing(TypedClient((references.HOST, port))) as valkey,
-        ):
-            names = valkey.call(["COMMAND", "LIST", "FILTERBY", "ACLCAT", "read"]).elements
-        self.reads = {name.text.decode().upper() for name in names}
+        self.reads = read_commands(options.redis_server)
 
     def run(self, plan: Plan, patience_seconds: float = PATIENCE_SECONDS) -> Outcome:
         for slowness in SLOWNESSES:
@@ -96,7 +98,7 @@ class _Search:
             parts = options.parts.split(",")
         else:
             parts = [part for step in plan[: outcome.step_count] for part in step.parts]
-            fewer = shrink(plan[: outcome.step_count], fails, options.shrink_seconds)
+            fewer = shrink([step.parts for step in plan[: outcome.step_count]], fails, options.shrink_seconds)
             if fewer != parts and (again := self.run(reduced(plan, fewer))).invariant == outcome.invariant:
                 parts, outcome = fewer, again
         command = ["python3", "-B", "-m", str(__package__), "--binaries", str(options.binaries)]

@@ -3,13 +3,11 @@
 import time
 from collections.abc import Callable, Sequence
 
-from Tests.System.clients.replies.plan import Plan
-
 MAXIMUM_ATTEMPTS = 200
 
 
-def shrink(plan: Plan, fails: Callable[[list[str]], bool], seconds: float) -> list[str]:
-    """Returns parts that still fail: first it removes whole steps, then single parts."""
+def shrink(steps: list[list[str]], fails: Callable[[list[str]], bool], seconds: float) -> list[str]:
+    """Takes the parts of each step, and returns some that still fail. It removes whole steps first."""
     deadline, attempts = time.monotonic() + seconds, 0
 
     def flat(groups: Sequence[list[str]]) -> list[str]:
@@ -30,6 +28,5 @@ def shrink(plan: Plan, fails: Callable[[list[str]], bool], seconds: float) -> li
                 start += length
         return groups
 
-    steps = minimized([step.parts for step in plan], max(1, len(plan) - 1))
-    parts = [[part] for part in flat(steps)]
+    parts = [[part] for part in flat(minimized(steps, max(1, len(steps) - 1)))]
     return flat(minimized(parts, max(1, len(parts) // 4)))

@@ -4,7 +4,8 @@ import tempfile
 import threading
 import time
 from collections.abc import Iterator
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, nullcontext
+from functools import cached_property
 from pathlib import Path
 
 from Tests.System.clients import references
@@ -15,7 +16,7 @@ from Tests.System.rig import wall_clock
 from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.network import tool
 from Tests.System.rig.node import Host, Node
-from Tests.System.rig.pause import pause, resume
+from Tests.System.rig.pause import pause, paused, resume
 
 MEBIBYTE = 1 << 20
 MEMORY_LIMIT_MEBIBYTES = 64
@@ -23,7 +24,7 @@ IO_THREADS = 2
 # With these timeouts the cluster stays healthy through every pause, planned or caused by a busy machine.
 FLAGS = (
     *("--storage-max-memory-mb", str(MEMORY_LIMIT_MEBIBYTES), "--io-threads", str(IO_THREADS)),
-    *("--read-from-primary", "true", "--read-timeout", "1m", "--write-timeout", "1m"),
+    *("--read-timeout", "1m", "--write-timeout", "1m"),
     *("--probe-interval", "30s", "--failure-timeout", "30s", "--suspect-timeout", "10m"),
     *("--network-timeout", "1m"),
 )
@@ -40,7 +41,18 @@ class Testbed(ExitStack):
     def start(self, binaries: Path, valkey: str, plan: Plan, patience_seconds: float) -> None:
         self.patience = Patience(patience_seconds, self.require_alive)
         self._valkey = self.enter_context(references.redis_server(valkey))
-        self._memcached = self.enter_context(references.memcached(flags=("-m", "512", "-I", "32m")))
+        self._start_nodes(binaries, plan)
+        # Connections of the test itself.
+        self.valkey = self.connect_to_reference(Protocol.RESP2)
+        # Otherwise Valkey 9.1 garbles a long message that a client publishes to itself.
+        self.valkey.call(["CONFIG", "SET", "min-string-size-avoid-copy-reply", 0])
+        self.observers = [self.connect(number, Protocol.RESP2) for number in range(NODE_COUNT)]
+
+    @cached_property
+    def _memcached(self) -> int:
+        return self.enter_context(references.memcached(flags=("-m", "512", "-I", "32m")))
+
+    def _start_nodes(self, binaries: Path, plan: Plan) -> None:
         self.cluster = self.enter_context(Cluster(2, FLAGS))
         self._clocks: dict[int, wall_clock.WallClock] = {}
         for number in range(NODE_COUNT):
@@ -52,11 +64,6 @@ class Testbed(ExitStack):
                 host = self._clocks[number].install(host)
             self.cluster.join(f"n{number}", binaries, host=host)
         self.cluster.settle()
-        # Connections of the test itself.
-        self.valkey = self.connect_to_reference(Protocol.RESP2)
-        # Otherwise Valkey 9.1 garbles a long message that a client publishes to itself.
-        self.valkey.call(["CONFIG", "SET", "min-string-size-avoid-copy-reply", 0])
-        self.observers = [self.connect(number, Protocol.RESP2) for number in range(NODE_COUNT)]
 
     def connect_to_reference(self, protocol: Protocol) -> Wire:
         port = self._memcached if protocol is Protocol.MEMCACHED else self._valkey
@@ -86,6 +93,10 @@ class Testbed(ExitStack):
             finally:
                 is_over.set()
                 thread.join()
+
+    def holding_all(self) -> AbstractContextManager[None]:
+        """What clients send in the block reaches the nodes at once, however slow this process is."""
+        return paused(*self.cluster.nodes)
 
     @contextmanager
     def before_stall_ends(self, number: int) -> Iterator[None]:
@@ -135,3 +146,27 @@ class Testbed(ExitStack):
             pause(node)
         time.sleep(PAUSE_SECONDS.get(fault, 0))
         resume(node)
+
+
+class ValkeyTestbed(Testbed):
+    """A second Valkey stands for all nodes, so whatever a race finds is a false alarm."""
+
+    def start(self, binaries: Path, valkey: str, plan: Plan, patience_seconds: float) -> None:
+        self._subject = self.enter_context(references.redis_server(valkey))
+        super().start(binaries, valkey, plan, patience_seconds)
+
+    def _start_nodes(self, binaries: Path, plan: Plan) -> None:
+        pass
+
+    def connect(self, node: int, protocol: Protocol) -> Wire:
+        return self.enter_context(closing(Wire(self._subject, protocol, self.patience)))
+
+    @contextmanager
+    def during(self, fault: tuple[Fault, int] | None) -> Iterator[None]:
+        yield
+
+    def holding_all(self) -> AbstractContextManager[None]:
+        return nullcontext()
+
+    def require_alive(self) -> None:
+        pass

@@ -24,7 +24,7 @@ class Twin:
         self.is_watch_defined = True
         if client.protocol.is_resp:
             for wire in self.wires:
-                wire.call(["HELLO", 3 if client.protocol is Protocol.RESP3 else 2])
+                wire.greet()
             self._ids = [int(wire.call(["CLIENT", "ID"]).text) for wire in self.wires]
         self.ping()
         self._accepted = AcceptedSocket(testbed.cluster.nodes[client.node].process.pid, self.subject.socket)

@@ -12,7 +12,7 @@ class ViolationError(Exception):
 
     def __init__(self, invariant: str, details: str) -> None:
         super().__init__(f"{invariant}: {details}")
-        self.invariant = invariant
+        self.invariant, self.details = invariant, details
 
 
 class TooSlowError(Exception):
@@ -20,7 +20,7 @@ class TooSlowError(Exception):
 
 
 class TooLargeError(Exception):
-    """The data has grown so much that the nodes could evict or refuse it."""
+    """The nodes could evict or refuse so much data, or a race has too many orders to try."""
 
 
 @dataclass(frozen=True)

@@ -20,8 +20,12 @@ from Tests.System.rig.resp import Command, encode
 PROBE = b"probe"
 MAXIMUM_PUSH_COUNT = 1_000_000
 MAXIMUM_HEADER_COUNT = 100
-_SELECT_SECONDS = 0.2
+SELECT_SECONDS = 0.2
 _MESSAGE_KINDS = (b"message", b"pmessage", b"smessage")
+
+
+def checksum(payload: bytes) -> bytes:
+    return b"%08x" % zlib.crc32(payload)
 
 
 class Wire(TypedClient):
@@ -37,6 +41,14 @@ class Wire(TypedClient):
         self.cached: set[str] = set()
         self._patience = patience
         self._buffer = bytearray()
+
+    @property
+    def has_input(self) -> bool:
+        """Whether it has received more than it has read."""
+        return bool(self._buffer)
+
+    def greet(self) -> None:
+        self.call(["HELLO", 3 if self.protocol is Protocol.RESP3 else 2])
 
     def call(self, command: Command) -> Value:
         self.send(encode(command))
@@ -113,7 +125,7 @@ class Wire(TypedClient):
 
         def is_ready() -> bool:
             writers = [self.socket] if or_writable else []
-            readable, writable[:], _ = select.select([self.socket], writers, [], _SELECT_SECONDS)
+            readable, writable[:], _ = select.select([self.socket], writers, [], SELECT_SECONDS)
             return bool(readable or writable)
 
         self._patience.wait("answers arrive", what, is_ready)
@@ -131,7 +143,7 @@ class Wire(TypedClient):
         if not is_push or value.elements[0].text not in _MESSAGE_KINDS:
             return False
         if last.text != PROBE:
-            self.messages[*(each.text for each in head), b"%08x" % zlib.crc32(last.text)] += 1
+            self.messages[*(each.text for each in head), checksum(last.text)] += 1
         return True
 
     def _item(self) -> Value:
