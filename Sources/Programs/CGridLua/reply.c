@@ -41,7 +41,7 @@ void append_error(lua_State *lua, struct run *run, const char *message, size_t c
 
 // Redis writes the numbers that no integer stands for like the machine it runs on; this is that of most.
 static long long integer(lua_Number number) {
-    return number > -9.3e18 && number < 9.2e18 ? (long long)number : -9223372036854775807LL - 1;
+    return number >= -0x1p63 && number < 0x1p63 ? (long long)number : -9223372036854775807LL - 1;
 }
 
 static void append_bulk(lua_State *lua, struct run *run, const char *text, size_t count) {
