@@ -60,6 +60,17 @@ struct TransactionInstantTests {
         #expect(client.command("PTTL lock") == ":50\r\n")
     }
 
+    @Test("The TTLs of a transaction count from when it has its locks")
+    func timeToLiveAfterLocks() throws {
+        let client = try slowClient(of: LoneNode(), delay: .milliseconds(100))
+        for command in ["MULTI", "SET a 1 PX 150", "SET b 1", "PTTL a"] { client.command(command) }
+
+        #expect(client.command("EXEC") == "*3\r\n+OK\r\n+OK\r\n:150\r\n")
+
+        client.interference = nil
+        #expect(client.command("PTTL a") == ":50\r\n")
+    }
+
     @Test("A script that is rerun with a key that it has found does not see a stamp from after its TIME")
     func time() throws {
         let node = try LoneNode()

@@ -117,6 +117,12 @@ package struct CrossSlotTransaction: Sendable {
         }
     }
 
+    /// - Precondition: the steps differ from the present ones only in their expiries.
+    package mutating func replaceSteps(by steps: [SlotTransaction.Step]) {
+        precondition(steps.count == stepCount, "\(steps.count) steps replace \(stepCount)")
+        division.steps = steps
+    }
+
     /// Gives up the locks that the holder has, without doing anything.
     package mutating func abandon() -> Progress { release(then: .decided(nil)) }
 

@@ -33,7 +33,8 @@ package struct TransactionParts: Sendable {
         package fileprivate(set) var isChanging = false
     }
 
-    private let steps: [SlotTransaction.Step]
+    /// They may be replaced by others that differ only in their expiries.
+    var steps: [SlotTransaction.Step]
     private let placement: PlacementTable?
     package private(set) var all: [Part] = []
 

@@ -15,12 +15,23 @@ struct Coordination: Sendable {
         throws(CommandError) ->
         CommandOutcome
 
+    /// Makes the steps anew, with TTLs that count from so much later, and returns them with their continuation.
+    typealias Renewal =
+        @Sendable (_ delay: Duration, _ client: ClientState) -> (
+            steps: [SlotTransaction.Step], then: Continuation
+        )?
+
+    /// After a shorter wait for its locks, a transaction keeps its steps.
+    private static let shortestRenewalDelay = Duration.milliseconds(5)
+
     private var transaction: CrossSlotTransaction
-    private let continuation: TimedContinuation
+    private var continuation: TimedContinuation
+    private var renewal: (renew: Renewal, plannedAt: Instant)?
 
     /// - Precondition: one primary decides its keys, or the client ``ClientState/canLockKeys``.
     static func carryOut(
-        _ transaction: SlotTransaction, for client: ClientState, then continuation: @escaping Continuation
+        _ transaction: SlotTransaction, for client: ClientState, renewal: Renewal? = nil,
+        then continuation: @escaping Continuation
     ) -> CommandOutcome {
         guard let replica = client.facilities.replica,
             max(transaction.steps.count, transaction.requirements.count) > SlotTransaction.maximumStepCount
@@ -30,9 +41,9 @@ struct Coordination: Sendable {
                 try continuation(answers[0].steps, &client)
             }
         }
-        return carryOut(
-            CrossSlotTransaction(transaction, client.writeConcern, at: replica), for: client,
-            then: continuation)
+        return timed(
+            CrossSlotTransaction(transaction, client.writeConcern, at: replica), for: client, renewal: renewal
+        ) { steps, _, client throws(CommandError) in try continuation(steps, &client) }
     }
 
     /// Proceeds with a transaction over several slots of this node, under key locks if the slots move before it is executed.
@@ -71,22 +82,42 @@ struct Coordination: Sendable {
     /// - Precondition: it has keys.
     static func timed(
         _ transaction: CrossSlotTransaction, isAbandoned: Bool = false, for client: ClientState,
+        renewal: Renewal? = nil,
         then continuation: @escaping TimedContinuation
     ) -> CommandOutcome {
-        var coordination = Coordination(transaction: transaction, continuation: continuation)
+        let now = client.facilities.lockTimer.now()
+        var coordination = Coordination(
+            transaction: transaction, continuation: continuation, renewal: renewal.map { ($0, now) })
         guard
             case .ask(let requests) = isAbandoned
                 ? coordination.transaction.abandon() : coordination.transaction.begin()
         else {
             preconditionFailure("a transaction without keys")
         }
-        return coordination.ask(requests, at: client.facilities.lockTimer.now())
+        return coordination.ask(requests, at: now)
+    }
+
+    /// Takes the answers to a round; if the commit is next and has had to wait, it gets renewed steps.
+    private mutating func receive(_ answers: [CacheAnswer], for client: ClientState)
+        -> CrossSlotTransaction.Progress
+    {
+        guard let renewal else { return transaction.receive(answers) }
+        let (before, progress) = (transaction, transaction.receive(answers))
+        let delay = client.facilities.lockTimer.now().elapsed(since: renewal.plannedAt)
+        guard delay >= Self.shortestRenewalDelay, case .ask(let requests) = progress,
+            requests.contains(where: { $0.locking?.act == .commit }),
+            let (steps, then) = renewal.renew(delay, client)
+        else { return progress }
+        transaction = before
+        transaction.replaceSteps(by: steps)
+        continuation = { steps, _, client throws(CommandError) in try then(steps, &client) }
+        return transaction.receive(answers)
     }
 
     private func ask(_ requests: [CacheRequest], at start: Instant) -> CommandOutcome {
         .attempt(requests) { answers, client throws(CommandError) in
             var next = self
-            switch next.transaction.receive(answers) {
+            switch next.receive(answers, for: client) {
             case .ask(let requests): return next.ask(requests, at: client.facilities.lockTimer.now())
             case .ended(.decided(let steps)):
                 return try continuation(steps, next.transaction.hasReadOnLocking ? start : nil, &client)
@@ -125,11 +156,6 @@ extension CommandError {
 }
 
 extension ClientState {
-    /// Whether keys can be read and changed together, by one primary or by several.
-    func canTransact(_ keys: [[UInt8]]) -> Bool {
-        canDecideTogether(keys) || keys.count <= SlotTransaction.maximumStepCount && canLockKeys
-    }
-
     /// Whether every member supports the key locks of a ``CrossSlotTransaction``.
     var canLockKeys: Bool { facilities.replica?.collections.isOpen == true }
 

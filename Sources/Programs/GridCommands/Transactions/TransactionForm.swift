@@ -133,8 +133,26 @@ struct TransactionPlan: Sendable {
     func begin(
         _ commands: QueuedCommands, watching watched: [SlotTransaction.Requirement], _ client: ClientState
     ) -> CommandOutcome {
-        Coordination.carryOut(SlotTransaction(requiring: watched, steps: steps), for: client) {
-            answers, client throws(CommandError) in
+        let hasExpiries = steps.contains {
+            if case .update(let update) = $0 { update.expiry.time != nil } else { false }
+        }
+        // A TTL must not count from before the wait for the locks, which under load can be longer than the TTL.
+        let renewal: Coordination.Renewal = { [count = steps.count] delay, client in
+            var later = client
+            later.now = client.now + delay
+            guard case .steps(let plan)? = try? TransactionForm(commands, watching: watched, later),
+                plan.steps.count == count
+            else { return nil }
+            return (plan.steps, plan.continuation(of: commands))
+        }
+        return Coordination.carryOut(
+            SlotTransaction(requiring: watched, steps: steps), for: client,
+            renewal: hasExpiries ? renewal : nil,
+            then: continuation(of: commands))
+    }
+
+    private func continuation(of commands: QueuedCommands) -> Coordination.Continuation {
+        { answers, client throws(CommandError) in
             if let answers {
                 try write(answers, to: commands, &client)
             } else {
