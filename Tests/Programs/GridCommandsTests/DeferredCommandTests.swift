@@ -95,6 +95,26 @@ struct DeferredCommandTests {
         #expect(client.command("GET a") == "$1\r\n1\r\n")
     }
 
+    @Test(
+        "A transaction that is committed after its client has gone still has its messages",
+        arguments: ["PUBLISH c 1", "EVAL redis.call('publish','c','1') 0"])
+    func owedMessages(command: String) throws {
+        let node = try LoneNode()
+        let client = node.connect()
+        for line in ["MULTI", "DEL a", command] { client.command(line) }
+        let exec = SessionHarness.request("EXEC")
+        client.session.receive(exec.span)
+
+        var messages: [ChannelMessage] = []
+        for _ in 0..<2 where messages.isEmpty {
+            guard case .performAll(let requests) = client.session.next(at: client.now) else { break }
+            client.session.resume(with: requests.map { node.answer($0, at: client.now) })
+            messages = client.session.takeOwedMessages()
+        }
+
+        #expect(messages.map(\.content) == [Array("1".utf8)])
+    }
+
     @Test("A flush is executed if it is the only change")
     func flush() throws {
         let client = try LoneNode().connect()

@@ -21,6 +21,19 @@ extension CommandSession {
         return nil
     }
 
+    /// Returns the messages that a committed script or transaction has yet to publish, when its client has gone.
+    package mutating func takeOwedMessages() -> [ChannelMessage] {
+        var messages: [ChannelMessage] = []
+        if case .administer(.publishCommitted(let committed)) = followUp { messages = committed }
+        while let next = client.transaction.next() {
+            guard case .command(let request) = next, table.specification(of: request)?.publishes == true,
+                case .administer(.publish(let message))? = try? table.begin(request, &client)
+            else { continue }
+            messages.append(message)
+        }
+        return messages
+    }
+
     /// Throws away what the command in progress has written, because the client does not want its reply.
     mutating func forgetReply() {
         client.reply.unmute()

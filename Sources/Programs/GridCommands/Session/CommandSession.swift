@@ -48,7 +48,7 @@ package struct CommandSession: ~Copyable {
     /// The statistics that all clients of this event loop share.
     let tally: CommandTally
     /// The next step of a command that has received its first answers.
-    private var followUp: CommandOutcome?
+    private(set) var followUp: CommandOutcome?
     package var slice = TimeSlice()
 
     /// The outboxes that have gained changes to send, and that the driver has yet to wake.
@@ -303,6 +303,11 @@ package struct CommandSession: ~Copyable {
         if case .runOptimistically(let optimisticTransaction) = outcome {
             return carryOut(optimisticTransaction.begun(&client), by: replica, at: now)
         }
+        if case .performAll(let requests, let reply) = outcome,
+            let joint = JointCommand(requests, then: reply).begin(&client)
+        {
+            return carryOut(joint, by: replica, at: now)
+        }
         let executor = client.decidesAtOnce ? replica.map(Executor.init) : nil
         guard case .proceed(let requests, let part, let continuation) = outcome.proceeding,
             requests.count == 1,
@@ -331,6 +336,9 @@ package struct CommandSession: ~Copyable {
             phase = .awaitingAnswers(reply, count: requests.count)
             return performAll(requests, isUpdate: reply.isOfUpdates)
         case .proceed(let requests, let part, let continuation):
+            if let outcome = Coordination.followingSlots(of: requests, then: continuation) {
+                return begin(outcome)
+            }
             let isUpdate = requests.contains(where: \.isUpdate)
             phase = .awaitingFollowUp(continuation, isUpdate: isUpdate, part: part)
             return performAll(requests, isUpdate: isUpdate)

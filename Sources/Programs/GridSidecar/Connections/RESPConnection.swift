@@ -271,7 +271,13 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         tracking.take()?.end()
         blockedClient.take()?.end()
         locks.end(isPending: true)
+        publishOwedMessages()
         countCommands()
+    }
+
+    private func publishOwedMessages() {
+        let messages = session.takeOwedMessages()
+        if !messages.isEmpty { administration.pubSub.publish(messages, on: plane.loop) { _ in } }
     }
 
     // MARK: Supervision
@@ -552,7 +558,11 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
     }
 
     private func resume(with answers: [CacheAnswer]) {
-        guard !isClosed else { return locks.end() }
+        guard !isClosed else {
+            locks.end()
+            session.resume(with: answers)
+            return publishOwedMessages()
+        }
         guard !answers.contains(where: \.isOfShutdown) else { return end() }
         session.resume(with: answers)
         advance()
