@@ -202,7 +202,7 @@ extension GridCache.Statistics {
 
     fileprivate mutating func describeMembers(_ overview: NodeOverview) {
         liveMemberCount = overview.liveMemberCount
-        isReady = overview.isReady
+        isReady = overview.hasJoined
         awaitedMemberCount = overview.awaitedMemberCount
         viewFingerprint = overview.viewHash
         healthScore = overview.condition.healthScore

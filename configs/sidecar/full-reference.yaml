@@ -131,10 +131,11 @@ write_concern: one
 # Allowed: one of 'one', 'quorum' or 'all'.
 read_level: one
 
-# Send reads at level one to the key's primary, so they see writes made through any node; this
-# disables the near cache, and any replica answers while the primary is unreachable.
+# Send reads to the key's primary, so they see writes made through any node; with false, the nearest
+# replica or the near cache answers, and may lag.
 # Allowed: true or false.
-read_from_primary: false
+# Default: <true, or false with a near cache, resp.replica_addr or the write concern local>.
+read_from_primary: null
 
 # Time limit for a read.
 # Allowed: a duration from 1ms to 1m.

@@ -90,6 +90,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let leavesForRestart = Capabilities(rawValue: 68_719_476_736)
     /// Key locks that last for a multiple of the usual time.
     package static let longLocks = Capabilities(rawValue: 137_438_953_472)
+    /// Updates that have no effect on an entry which was taken like a lock.
+    package static let sparedLocks = Capabilities(rawValue: 274_877_906_944)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -100,5 +102,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
         .watchDeadlines, .messageBatches, .jointTransactions, .slotClaims, .prompts, .requestChains,
         .longLocks,
+        .sparedLocks,
     ]
 }

@@ -303,8 +303,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 keyed, key: key.span, operand: operand.span, options, named: name, at: now, into: &effects
             ) { (key, operand) }
         }
-        return begin(name, at: now, into: &effects) { (plane, id) throws(OperationFailure) in
-            if let overload = plane.overload { throw overload }
+        // A leaving node still ends its transactions, because some of their primaries may have committed.
+        let isOwed = request.locking?.releasesKeys == true && !replica.primaryState.hasResigned
+        return begin(name, isOwed: isOwed, at: now, into: &effects) { (plane, id) throws(OperationFailure) in
+            if !isOwed, let overload = plane.overload { throw overload }
             if case .boundedRead(let key, let staleness) = request {
                 try plane.boundedReads.begin(
                     id, key: key, maximumStaleness: staleness, tracedBy: trace, over: &plane.rpc, at: now)
@@ -507,7 +509,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     /// Names an operation, lets `start` begin it, and returns its answer if it has completed already.
     @inline(__always)
     private mutating func begin(
-        _ name: OperationID?, at now: Moment, into effects: inout DataPlaneEffects,
+        _ name: OperationID?, isOwed: Bool = false, at now: Moment, into effects: inout DataPlaneEffects,
         _ start: (inout DataPlane, OperationID) throws(OperationFailure) -> Void
     ) -> BegunOperation {
         swap(&effects, &rpc.effects)
@@ -515,7 +517,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         let id = name ?? OperationID(rawValue: nextNumber)
         nextNumber += 1
         do throws(OperationFailure) {
-            try replica.checkIsServing()
+            if !isOwed { try replica.checkIsServing() }
             try start(&self, id)
         } catch {
             rpc.statistics.failedOperationCount += 1

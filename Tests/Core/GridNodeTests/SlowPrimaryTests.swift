@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridIdentity
+import GridLink
 import GridPlacement
 import GridReplication
 import GridStore

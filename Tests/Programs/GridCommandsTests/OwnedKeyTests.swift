@@ -203,7 +203,7 @@ struct OwnedKeyTests {
         harness.command("HELLO 3")
         harness.command(preparation)
         harness.command(command)
-        if preparation == "MULTI" { harness.command("EXEC") }
+        if preparation == "MULTI" { for line in ["GET key", "EXEC"] { harness.command(line) } }
 
         #expect(!harness.requests.isEmpty || !harness.trackedKeys.isEmpty)
     }

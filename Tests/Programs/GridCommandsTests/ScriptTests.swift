@@ -277,7 +277,7 @@ struct ScriptTests {
 
     @Test(
         "What concerns more than entries cannot be done by a script",
-        arguments: ["dbsize", "pubsub numpat", "info"])
+        arguments: ["flushdb", "pubsub numpat", "info"])
     func impossibleCommands(command: String) {
         let arguments = command.split(separator: " ").map { "'\($0)'" }.joined(separator: ",")
         #expect(

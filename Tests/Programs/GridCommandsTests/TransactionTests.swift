@@ -62,12 +62,12 @@ struct TransactionTests {
         #expect(harness.command("GET a") == "$5\r\nother\r\n")
     }
 
-    @Test("A transaction whose primary cannot be reached changes nothing")
+    @Test("A transaction whose primary cannot be reached fails as a whole")
     func failure() {
         harness.failures = [("a", .ownersUnreachable(answered: 0, required: 1, unreachable: []))]
         for command in ["MULTI", "GET a", "SET b 1"] { harness.command(command) }
 
-        #expect(harness.command("EXEC").hasPrefix("-CLUSTERDOWN "))
+        #expect(harness.command("EXEC").hasPrefix("-TIMEOUT "))
         #expect(harness.command("EXISTS b") == ":0\r\n")
     }
 

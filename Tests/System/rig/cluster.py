@@ -12,6 +12,8 @@ from Tests.System.rig.node import ANY_PORT, LOOPBACK, Host, Node, wait_for
 SLOT_COUNT = 16_384
 # A load of some tens of megabytes fills nodes with these flags.
 SMALL_MEMORY = ("--storage-max-memory-mb", "16", "--storage-max-value-mb", "1")
+# With these flags an owner answers from its own copy, so reads through all nodes show every copy.
+LOCAL_READS = ("--read-from-primary", "false")
 
 
 class Cluster:

@@ -145,6 +145,7 @@ package final class Replica: Sendable {
         let result = store.sweep(budget: budget, at: wall)
         if result.didCompleteRound {
             maintainCopies(at: now.instant)
+            tags.collector.advance(at: self, wall: wall)
             recentWrites.maintain(memoryLimitInBytes: store.memoryLimitInBytes, at: wall)
             watchedAbsences.expire(at: wall)
             copyHolders.expireWaiters(at: now.wall)
@@ -266,7 +267,7 @@ package final class Replica: Sendable {
     @inline(__always)
     package var acceptsRequests: Bool { slots.lifecycle.acceptsRequests }
 
-    /// Whether the node accepts client requests, and no snapshot is holding them back.
+    /// Whether the node accepts client requests, and neither a snapshot nor missing initial members hold them back.
     @inline(__always)
     package var servesUsers: Bool { acceptsRequests && snapshots.hold == .none }
 
@@ -275,7 +276,7 @@ package final class Replica: Sendable {
     /// Throws unless the node serves clients.
     package func checkIsServing() throws(OperationFailure) {
         guard !servesUsers else { return }
-        throw acceptsRequests && snapshots.hold == .restoring ? .notReady : .shuttingDown
+        throw acceptsRequests && snapshots.hold.isLoading ? .notReady : .shuttingDown
     }
 
     /// Throws if the key is empty or too long.

@@ -95,13 +95,33 @@ struct ExecutionGuard {
             let hasLostEntry = lacksEntry && findings.expectedKeys.contains([UInt8](copying: key))
             guard replica.primaryState.goes(by: findings.ownership), !hasLostEntry else { return .again }
         } else {
-            let isAllowed =
-                access == .read && !lacksEntry
-                ? replica.primaryState.upToDate.contains(slot) : replica.primaryState.confirmed.contains(slot)
-            guard isAllowed else { return .unconfirmed }
+            guard
+                replica.primaryState.confirmed.contains(slot)
+                    || access == .read && !lacksEntry && replica.primaryState.upToDate.contains(slot)
+            else { return .unconfirmed }
             if lacksEntry, !replica.slots.isAlone, !PlantedDefect.trustedMiss.isPlanted { return .evicted }
         }
         return recovery?.checkAttempts(access, ofKey: key, held: held, at: replica, now)
+    }
+
+    /// What stops a read; it `isOrdered` if a change will depend on it.
+    @inline(__always)
+    func obstacle(
+        toReadOf key: Span<UInt8>, in slot: KeySlot, isOrdered: Bool, lacksEntry: Bool = false,
+        at replica: Replica
+    ) -> Obstacle? {
+        guard isOrdered else { return obstacle(to: .read, ofKey: key, in: slot, at: replica) }
+        return obstacle(toOrderedReadOf: key, in: slot, lacksEntry: lacksEntry, at: replica)
+    }
+
+    /// Not inlined, because the optimizer of Swift 6.3 crashes on both kinds of read in one function.
+    @inline(never)
+    private func obstacle(
+        toOrderedReadOf key: Span<UInt8>, in slot: KeySlot, lacksEntry: Bool, at replica: Replica
+    )
+        -> Obstacle?
+    {
+        obstacle(to: .orderedRead, ofKey: key, in: slot, lacksEntry: lacksEntry, at: replica)
     }
 
     /// What stops a request for these keys, whatever their entries are.

@@ -29,6 +29,9 @@ package struct Executor: Sendable {
     package func answer(
         _ request: CacheRequest, part: ValuePart = .whole, at wall: WallTime, waking woken: inout [Outbox]
     ) -> CacheAnswer? {
+        if case .transaction(let transaction, let concern) = request {
+            return concern.demandsOwners ? nil : answer(transaction, at: wall, waking: &woken)
+        }
         guard !request.hasOptions, let (action, operand) = request.action(reading: part) else { return nil }
         let key = request.key
         return answer(
@@ -57,6 +60,38 @@ package struct Executor: Sendable {
             } catch {
                 return .failed(error)
             }
+        }
+    }
+
+    /// Executes a transaction that only stores and deletes, if this node is the primary of all its keys.
+    private func answer(_ transaction: SlotTransaction, at wall: WallTime, waking woken: inout [Outbox])
+        -> CacheAnswer?
+    {
+        guard replica.servesUsers, transaction.locking == nil, transaction.requirements.isEmpty,
+            JointUpdate(of: replica.store).canLock(slotCount: transaction.slots.count),
+            transaction.steps.allSatisfy({
+                if case .update(let update) = $0 { update.rule.isUnconditional } else { false }
+            }),
+            transaction.keys.allSatisfy({
+                Self.admits(
+                    $0.span, in: KeySlot(of: $0.span), isOrdered: true, isWrite: true, replica, at: wall)
+            })
+        else { return nil }
+        let directWrite = replica.slots.isAlone ? nil : replica.directWrites.begin()
+        defer { directWrite.map(replica.directWrites.end) }
+        let executor = TransactionExecutor(
+            replica: replica, executionGuard: ExecutionGuard(), wall: wall, maximumAnswerByteCount: .max)
+        do throws(OperationFailure) {
+            guard case .success(let outcome) = try executor.execute(transaction) else { return nil }
+            for write in outcome.writes where !replica.slots.isAlone {
+                let key = transaction.key(ofStep: write.step)
+                let slot = KeySlot(of: key.span)
+                try replica.replicate(write.version, write.delta, ofKey: key.span, in: slot, waking: &woken)
+                noteOwnWrite(in: slot, mayRemove: write.effect != .stored, isOrdered: true, at: wall)
+            }
+            return .decided(outcome.answers)
+        } catch {
+            return .failed(error)
         }
     }
 
@@ -242,8 +277,8 @@ package struct Executor: Sendable {
             guard replica.noteAttempt(onKey: key) else { return .obstructed(.again) }
             isOrdered = true
         }
-        let access: ExecutionGuard.Access = isOrdered ? .orderedRead : .read
-        if let obstacle = executionGuard.obstacle(to: access, ofKey: key, in: slot, at: replica) {
+        if let obstacle = executionGuard.obstacle(toReadOf: key, in: slot, isOrdered: isOrdered, at: replica)
+        {
             return .obstructed(obstacle)
         }
         // Read before the store, so that an entry which a handoff delivers in between is not reported as missing.
@@ -271,7 +306,7 @@ package struct Executor: Sendable {
             isOrdered
             && replica.losses.mayHide(key, heldAs: isHeld ? held : nil, in: slot, of: store)
         if let obstacle = executionGuard.obstacle(
-            to: access, ofKey: key, in: slot, lacksEntry: lacksEntry, at: replica)
+            toReadOf: key, in: slot, isOrdered: isOrdered, lacksEntry: lacksEntry, at: replica)
         {
             return .obstructed(obstacle)
         }
@@ -301,6 +336,7 @@ package struct Executor: Sendable {
                 ? replica.collections.isOpen
                 : !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key)
         else { return false }
+        if rule.sparesLock { try spareLock(key, fingerprint, at: decision.wall) }
         let directWrite = Self.beginWrite(ifLeaving: replica)
         defer { if let directWrite { replica.directWrites.end(directWrite) } }
         if case .some(let expiry) = decision.expiryOfBlindStore {
@@ -324,6 +360,15 @@ package struct Executor: Sendable {
         }
         replica.commit(version, ofKey: key, in: slot, as: decision.effect)
         return true
+    }
+
+    /// Throws if the key was taken like a lock.
+    ///
+    /// The check need not be atomic with the update: a client that releases a lock has taken it before.
+    private func spareLock(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at wall: WallTime)
+        throws(OperationFailure)
+    {
+        if EntryInspection(of: replica.store).holdsClaim(key, fingerprint, at: wall) { throw .sparedLock }
     }
 
     /// Runs a script on one key and replicates its write, if it can be answered at once; otherwise returns `nil`.
@@ -353,11 +398,10 @@ package struct Executor: Sendable {
         _ key: Span<UInt8>, in slot: KeySlot, isOrdered: Bool, isWrite: Bool, _ replica: Replica,
         at wall: WallTime
     ) -> Bool {
-        (!isOrdered
-            ? replica.owns(slot)
-            : isWrite
-                ? replica.primaryState.confirmed.contains(slot)
-                : replica.primaryState.upToDate.contains(slot))
+        (isOrdered
+            ? replica.primaryState.confirmed.contains(slot)
+                || !isWrite && replica.primaryState.upToDate.contains(slot)
+            : replica.owns(slot))
             && Replica.isValid(keyByteCount: key.count)
             && (!isWrite || _fastPath(!replica.backPressure.isPossible(at: wall))
                 || replica.backPressure.percentage(in: slot, replica.ownership, at: wall) == 0)
@@ -369,6 +413,7 @@ package struct Executor: Sendable {
         _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, _ executionGuard: ExecutionGuard
     ) throws(OperationFailure) -> ExecutionGuard.Obstacle? {
+        if decision.rule.sparesLock { try spareLock(key, fingerprint, at: decision.wall) }
         let obstacle = try decide(
             &decision, operand: operand, forKey: key, fingerprint, executionGuard, within: nil)
         if let version = decision.written {

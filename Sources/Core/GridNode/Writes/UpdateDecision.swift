@@ -131,6 +131,8 @@ package struct UpdateDecision {
             if case .ifAbsent = rule.condition, rule.labelling != .leasing {
                 return .claim(version: apply(stamp), expiry: expiry)
             }
+            // A lock that is renewed by `SET XX` or `GETSET` stays a lock.
+            if live?.isClaimed == true, !rule.isBlind { return .swap(version: apply(stamp), expiry: expiry) }
             guard case .ifVersion = rule.condition else {
                 return .store(version: apply(stamp), expiry: expiry)
             }

@@ -138,14 +138,14 @@ package enum DataKind {
     package static let invalidation: UInt8 = 70
     /// The answer to that: as ``flushAnswer``, and then the latest basis seen for these tags.
     package static let invalidationAnswer: UInt8 = 71
-    /// Fences of tags, perhaps none, and the digest of all that the sender has.
+    /// Fences of tags, perhaps none.
     ///
-    /// It has the sum of the sender's digests in 64 bits, a count, and for each fence its tag and its stamp
+    /// It has 64 bits that are zero, or a digest from release 0.5.0; a count, and for each fence its tag and its stamp
     /// in 64 bits each and a byte that is 1 for a floor.
     package static let fences: UInt8 = 72
-    /// The digests of the receiver's fences, unless they are the same now.
+    /// The answer to that; the fences were taken if the clock in its header has reached them.
     ///
-    /// It has a count, and a digest of 64 bits for each segment; the count is 0 if the sums are equal.
+    /// It has a count, and as many digests of 64 bits, which only release 0.5.0 reads.
     package static let fencesAnswer: UInt8 = 73
     /// A timestamp and a ``ChangeQuestion``.
     package static let changes: UInt8 = 74

@@ -118,6 +118,8 @@ package struct EntryUpdate: Hashable, Sendable {
     /// Whether the caller wants to know what was there before.
     package var reportsPrevious: Bool
     package var labelling = UpdateRule.Labelling.none
+    /// See ``UpdateRule/sparesLock``.
+    package var sparesLock = false
 
     package init(
         key: [UInt8], condition: Condition = .always, value: ValueChange, expiry: ExpiryChange = .never,

@@ -9,7 +9,10 @@ extension ClientState {
         do throws(CommandError) {
             if let refusal = request.refusal { throw CommandError(refusal) }
             let handler = try permittedHandler(of: request, in: table)
-            if isLoading, needsKeys(request, in: table) { throw CommandError(.notReady, isUpdate: false) }
+            if facilities.replica?.isLoading == true, request.needsKeys(in: table, of: configuration.dialect)
+            {
+                throw CommandError(.notReady, isUpdate: false)
+            }
             return handler
         } catch {
             if transaction.isQueueing { transaction.spoil() }
@@ -28,22 +31,23 @@ extension ClientState {
         }
         return try table.handler(of: request, for: &self)
     }
+}
 
+extension Replica {
     /// Whether the node answers reads with `LOADING`.
-    private var isLoading: Bool {
-        guard let replica = facilities.replica, replica.acceptsRequests else { return false }
-        return replica.snapshots.hold.isLoading || !replica.slots.hasOwners
-    }
+    fileprivate var isLoading: Bool { acceptsRequests && (snapshots.hold.isLoading || !slots.hasOwners) }
+}
 
-    /// Whether a command is refused while the node is loading; that includes those with which health checks ask if it has its keys.
-    private func needsKeys(_ request: RESPRequest, in table: CommandTable) -> Bool {
-        switch configuration.dialect {
+extension RESPRequest {
+    /// Whether it is refused while the node is loading; that includes the commands with which health checks ask if it has its keys.
+    fileprivate func needsKeys(in table: CommandTable, of dialect: ClientDialect) -> Bool {
+        switch dialect {
         case .redis:
             // Valkey describes its cluster while it loads, although the flags of Redis 7 say otherwise.
-            table.specification(of: request)?.flags.contains(.whileLoading) == false
-                && !request.isKeyword("CLUSTER", at: 0)
+            table.specification(of: self)?.flags.contains(.whileLoading) == false
+                && !isKeyword("CLUSTER", at: 0)
         // The cache itself refuses the commands about items.
-        case .memcached: request.isKeyword("VERSION", at: 0)
+        case .memcached: isKeyword("VERSION", at: 0)
         case .sentinel: false
         }
     }

@@ -304,7 +304,7 @@ struct KeyedRun: ~Copyable {
             let index = command.index(ofKey: number)
             let (key, operand) = (request.bytes(at: index), rule.stores ? request.bytes(at: index + 1) : [])
             guard replica.owns(KeySlot(of: key.span)),
-                operand.count <= replica.store.maximumValueByteCount(forKey: key.span)
+                (try? replica.check(valueByteCount: operand.count, forKey: key)) != nil
             else { return false }
             steps.append(.update(EntryUpdate(key: key, rule, operand: operand)))
         }

@@ -2,16 +2,18 @@ import GridCollections
 import GridIdentity
 import GridReplication
 
-/// The keys that a ``Workspace`` has created or deleted, which the members do not know of when they list, count or draw keys.
+/// The keys that a ``Workspace`` has created or found absent, for which it overrules what the members list, count or draw.
 struct KeyChanges {
     private var created: [[UInt8]] = []
-    private var deleted: [[UInt8]] = []
     /// The keys that are left out wherever a member names them.
     private var hidden: Set<[UInt8]> = []
+    /// By how many keys database 0 has grown.
+    private var growth = 0
 
     mutating func add(_ key: [UInt8], existed: Bool, exists: Bool) {
-        hidden.insert(key)
-        if exists { created.append(key) } else if existed { deleted.append(key) }
+        if !exists || !existed { hidden.insert(key) }
+        if exists, !existed { created.append(key) }
+        if exists != existed, KeySpace(of: key.span) == .zero { growth += exists ? 1 : -1 }
     }
 
     static func canAmend(_ clusterQuery: ClusterQuery) -> Bool {
@@ -28,12 +30,9 @@ struct KeyChanges {
         case .share(let whole, _):
             amend(&found, of: whole)
         case .count:
-            let isCounted = { (key: [UInt8]) in KeySpace(of: key.span) == .zero }
-            found.keyCount = max(
-                0, found.keyCount + created.count(where: isCounted) - deleted.count(where: isCounted))
+            found.keyCount = max(0, found.keyCount + growth)
         case .draw:
             found.keys.removeAll(where: hidden.contains)
-            if found.keys.isEmpty { found.keys = Array(created.prefix(1)) }
         case .list(_, _, let pattern):
             found.keys.removeAll(where: hidden.contains)
             if found.next == nil { found.keys += created.filter { pattern?.matches($0.span) ?? true } }

@@ -318,13 +318,11 @@ struct Workspace: Sendable {
         return CollectionReport(result: result, version: version)
     }
 
-    /// The keys that the commands have created or deleted.
+    /// Which of the keys that the commands have used exist.
     var keyChanges: KeyChanges {
         var changes = KeyChanges()
-        for (key, copy) in zip(keys, copies) where copy.isChanged {
-            if copy.current == nil || copy.original == nil {
-                changes.add(key, existed: copy.original != nil, exists: copy.current != nil)
-            }
+        for (key, copy) in zip(keys, copies) where copy.isUsed {
+            changes.add(key, existed: copy.original != nil, exists: copy.current != nil)
         }
         return changes
     }
@@ -343,7 +341,11 @@ struct Workspace: Sendable {
     }
 
     /// When the locks of the commit will have ended: they last less than 2 s with the default write timeout of any profile.
-    private var lockEnd: WallTime { now + .seconds(2) }
+    ///
+    /// Those of many keys last longer.
+    private var lockEnd: WallTime {
+        now + .seconds(2) * Int(LockSpan(keyCount: keys.count, byteCount: 0).factor)
+    }
 
     /// Prepares for a commit at several primaries, none of which can decline when a key expires while it is locked.
     mutating func prepareForSeveralPrimaries() {

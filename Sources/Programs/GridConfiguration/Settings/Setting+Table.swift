@@ -170,8 +170,10 @@ extension Setting {
             "Replicas that must answer a read."),
         Setting(
             "read_from_primary", \.member.readsFromPrimary, .boolean,
-            "Send reads at level one to the key's primary, so they see writes made through any node; this "
-                + "disables the near cache, and any replica answers while the primary is unreachable."),
+            derivedDefault:
+                "<true, or false with a near cache, resp.replica_addr or the write concern local>",
+            "Send reads to the key's primary, so they see writes made through any node; with false, the "
+                + "nearest replica or the near cache answers, and may lag."),
         Setting(
             "read_timeout", \.member.dataPlane.readTimeout, .duration(in: .milliseconds(1)...(.seconds(60))),
             derivedDefault: "<500ms, or 1s with the wan profile>", "Time limit for a read."),

@@ -45,7 +45,14 @@ final class LoneNode {
     {
         let other = try makeLoneReplica(
             maximumValueByteCount: replica.store.configuration.maximumValueByteCount)
-        // This node answers for all the primaries.
+        place(other, primaryCount: primaryCount, capabilities: capabilities)
+        let harness = SessionHarness(facilities: ClientFacilities(replica: other, lockTimer: lockTimer))
+        harness.node = self
+        return harness
+    }
+
+    /// Gives another node a placement in which it owns nothing; this node answers for all the primaries.
+    private func place(_ other: Replica, primaryCount: Int = 1, capabilities: Capabilities = .current) {
         let members = (0..<primaryCount).map { RingMember(id: NodeID(name: "primary-\($0)", epoch: 1)) }
         other.publish(
             Ownership(
@@ -53,9 +60,6 @@ final class LoneNode {
                     members: members, configuration: PlacementConfiguration(replicaCount: 1)),
                 localIndex: nil, addresses: members.map { _ in replica.ownership.addresses[0] },
                 outboxes: members.map { _ in nil }, capabilities: members.map { _ in capabilities }))
-        let harness = SessionHarness(facilities: ClientFacilities(replica: other, lockTimer: lockTimer))
-        harness.node = self
-        return harness
     }
 
     /// A new client of a sidecar that owns nothing, and sends its pipeline and its scripts here.
@@ -63,6 +67,7 @@ final class LoneNode {
         let other = Replica(
             node: NodeID(name: "entry", epoch: 1), store: ShardedStore(replica.store.configuration),
             clock: HybridLogicalClock(maximumOffset: .milliseconds(500)))
+        place(other)
         let facilities = ClientFacilities(replica: other)
         facilities.hostScripts(.untimed)
         let harness = SessionHarness(facilities: facilities)
@@ -75,6 +80,7 @@ final class LoneNode {
         let other = Replica(
             node: NodeID(name: "entry", epoch: 1), store: ShardedStore(replica.store.configuration),
             clock: replica.clock)
+        place(other)
         var configuration = SessionConfiguration.untimed
         configuration.dialect = .memcached
         let harness = SessionHarness(

@@ -117,7 +117,7 @@ final class SessionHarness {
         var count = count
         for (request, ticket) in chains.remove(at: index) {
             let answer = count > 0 ? answer(request) : .deferred
-            count = answer == .decided(nil) ? 0 : count - 1
+            count = answer == .decided(nil) || answer.hasSparedLock ? 0 : count - 1
             _ = session.resume(with: answer, for: ticket)
         }
         return wait(.zero)

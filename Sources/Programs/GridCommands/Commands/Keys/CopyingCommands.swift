@@ -15,7 +15,7 @@ extension CommandTable {
                 replaces = true
             } else if request.isKeyword("DB", at: index), index + 1 < request.count {
                 index += 1
-                keySpace = try client.otherKeySpace(request, at: index)
+                keySpace = try request.keySpace(at: index, for: client)
             } else {
                 throw .syntax
             }
@@ -45,7 +45,7 @@ extension CommandTable {
     static func move(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        let keySpace = try client.otherKeySpace(request, at: 2)
+        let keySpace = try request.keySpace(at: 2, for: client)
         guard keySpace != client.keySpace else {
             throw CommandError("ERR source and destination objects are the same")
         }
@@ -134,16 +134,16 @@ extension CommandTable {
     }
 }
 
-extension ClientState {
+extension RESPRequest {
     /// Reads the number of a key space that a key goes to.
-    fileprivate func otherKeySpace(
-        _ request: RESPRequest, at index: Int
-    ) throws(CommandError) -> KeySpace {
-        guard let number = request.integer(at: index) else { throw .notAnInteger }
+    fileprivate func keySpace(at index: Int, for client: borrowing ClientState) throws(CommandError)
+        -> KeySpace
+    {
+        guard let number = integer(at: index) else { throw .notAnInteger }
         guard let keySpace = KeySpace(number: number) else {
             throw CommandError("ERR DB index is out of range")
         }
-        guard keySpace == .zero || !configuration.isCluster else {
+        guard keySpace == .zero || !client.configuration.isCluster else {
             throw CommandError("ERR only database 0 is available in cluster mode")
         }
         return keySpace
