@@ -52,7 +52,7 @@ final class LoneNode {
     }
 
     /// Gives another node a placement in which it owns nothing; this node answers for all the primaries.
-    private func place(_ other: Replica, primaryCount: Int = 1, capabilities: Capabilities = .current) {
+    private func place(_ other: Replica, primaryCount: Int = 2, capabilities: Capabilities = .current) {
         let members = (0..<primaryCount).map { RingMember(id: NodeID(name: "primary-\($0)", epoch: 1)) }
         other.publish(
             Ownership(
