@@ -80,6 +80,20 @@ struct LongLockTests {
         #expect(keys.map { cluster.read($0, at: 1) } == ["5", "5"])
     }
 
+    @Test("An attempt to lock that its primary keeps refusing for now is repeated too", arguments: [0, 2])
+    func lateAttempt(entry: Int) {
+        var transaction = CrossSlotTransaction(
+            requiring: [], steps: [.read(key: keys[0])], holder: 7, concern: .one, aim: .readOnLocking,
+            joining: SlotJoining(at: cluster.replicas[entry]))
+        let now = cluster.wire.now
+        cluster.replicas[0].primaryState.hold(for: .zero, until: now + .milliseconds(1_500), at: now)
+
+        let attempt = cluster.begin(requests(of: transaction.begin())[0], at: entry)
+        cluster.wire.advance(by: .seconds(2))
+
+        #expect(cluster.answer(to: attempt, at: entry) == .decided([.missing]))
+    }
+
     @Test("A transaction locks for longer the more keys it has", arguments: [(4_000, 1), (20_000, 5)])
     func size(keyCount: Int, factor: Int) {
         var transaction = CrossSlotTransaction(

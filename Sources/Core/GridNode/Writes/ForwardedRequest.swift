@@ -62,6 +62,14 @@ struct ForwardedRequest: Sendable {
         clock.stamp(at: wall) > options.deadline
     }
 
+    /// Whether it is a part of a transaction that is certain not to have been executed, and is repeated when its time is up.
+    ///
+    /// A failure would tear the transaction, or waste its locks. One that only waits or checks leaves that to its caller.
+    var outlastsTimeout: Bool {
+        guard let act = operation.locking?.act else { return false }
+        return act != .wait && act != .check && options.doubt == nil && !history.mayHaveWritten
+    }
+
     /// Begins the timeout of a user's request anew while its primary answers, until it has waited for `limit` in all.
     ///
     /// The rules for an attempt with an unknown outcome, and for a disputed primary, rely on the first timeout.

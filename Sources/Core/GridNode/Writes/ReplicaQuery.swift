@@ -283,6 +283,9 @@ struct ReplicaQuery: ~Copyable {
             if case .copying(let answer) = poll.reason, readsBack(answer, of: poll.forwarded.operation) {
                 return .answer(poll.forwarded, .decided(answer))
             }
+            if poll.reason == .takeover || poll.reason == .eviction, poll.forwarded.outlastsTimeout {
+                return .route(poll.forwarded)
+            }
             return .answer(poll.forwarded, .timedOut(silent: silent))
         }
         // The query ends, and the request is executed, before this is due again.

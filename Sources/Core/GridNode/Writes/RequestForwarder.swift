@@ -127,6 +127,10 @@ struct RequestForwarder: ~Copyable {
         if forwarded.lockTicket != nil, !keepsWaitingForLock(&forwarded, at: now) {
             return .answer(forwarded, .decided(SlotTransaction.busyAnswer))
         }
+        if forwarded.endsAt <= now.instant, forwarded.outlastsTimeout {
+            guard forwarded.isForUser else { return .answer(forwarded, .again) }
+            renewIfPrimaryAnswers(&forwarded, over: rpc, at: now)
+        }
         guard now.instant < forwarded.endsAt else { return timeOut(forwarded) }
         // Delay this node's departure: a large commit goes out part by part.
         if !replica.acceptsRequests, forwarded.isForUser, forwarded.operation.locking?.releasesKeys == true {
@@ -201,6 +205,17 @@ struct RequestForwarder: ~Copyable {
             return pause(forwarded, at: now)
         }
         return send(forwarded, choice, route, over: &rpc, at: now)
+    }
+
+    @inline(never)
+    private func renewIfPrimaryAnswers(
+        _ forwarded: inout ForwardedRequest, over rpc: borrowing PeerRPC, at now: Moment
+    ) {
+        let ownership = replica.ownership
+        guard let primary = ownership.ordering.primary(of: forwarded.slot),
+            primary == ownership.localIndex || rpc.mayAnswer(ownership.addresses[Int(primary)], at: now)
+        else { return }
+        forwarded.renewTimeout(upTo: configuration.writeTimeout * Self.timeoutsOfPart, at: now.instant)
     }
 
     /// Keeps a request from timing out behind a long lock; returns `false` if its sender has to be told that it is still waiting.
@@ -382,9 +397,6 @@ struct RequestForwarder: ~Copyable {
         case .again where forwarded.options.nearFloor != nil && !mayCatchUp(forwarded, at: now):
             forwarded.options.nearFloor = nil
             return .route(forwarded)
-        case .again where forwarded.operation.locking?.act == .commit:
-            forwarded.renewTimeout(upTo: configuration.writeTimeout * Self.timeoutsOfPart, at: now.instant)
-            return .retry(forwarded, after: answer)
         case .again, .inDoubt:
             return .retry(forwarded, after: answer)
         case .postponed:
