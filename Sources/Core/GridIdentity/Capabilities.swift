@@ -92,6 +92,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let longLocks = Capabilities(rawValue: 137_438_953_472)
     /// Updates that have no effect on an entry which was taken like a lock.
     package static let sparedLocks = Capabilities(rawValue: 274_877_906_944)
+    /// Not a capability: the member has no seed but itself, so after a restart it finds its cluster only if it is called.
+    package static let awaitsCalls = Capabilities(rawValue: 549_755_813_888)
 
     /// What this code understands.
     package static let current: Capabilities = [

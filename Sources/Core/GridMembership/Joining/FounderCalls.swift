@@ -1,10 +1,5 @@
 import GridDeterminism
-package import GridIdentity
-
-extension Capabilities {
-    /// Not a capability: the member has no seed but itself, so after a restart it finds its cluster only if it is called.
-    package static let awaitsCalls = Capabilities(rawValue: 1_099_511_627_776)
-}
+import GridIdentity
 
 /// Calls the addresses of absent members that have no seeds, so that such a member is found before it ends its wait and serves alone.
 ///
