@@ -166,7 +166,8 @@ struct MemcachedPipelineTests {
 
         #expect(numbers.map { $0 % 1_000 } == Array(1...200))
         #expect(other.ask("incr a 0|") == "\(count * 1_000 + 200)|")
-        #expect(client.requests.count <= 2 * count + 12)
+        // A conflict wastes a look and a write, and every other one is followed by a lock and a commit.
+        #expect(client.requests.count <= 3 * count + 12)
     }
 
     @Test(
