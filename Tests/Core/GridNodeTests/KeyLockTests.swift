@@ -345,6 +345,57 @@ struct CrossSlotTests {
 
         #expect(cluster.answer(to: increment, at: 2) == nil)
     }
+
+    @Test("A change waits for a long lock at a former primary until it ends", arguments: 0..<3)
+    func longLockAfterJoin(entry: Int) {
+        let key = cluster.key(ownedBy: [2, 0])
+        var writer = CrossSlotTransaction(
+            requiring: [], steps: [.update(EntryUpdate(key: key, value: .store(bytes("5"))))], holder: 7,
+            concern: .one, joining: SlotJoining(at: cluster.replicas[1]), lockingFor: LockSpan(factor: 8))
+        let commit = lockAndJoin(&writer)
+
+        let increment = cluster.begin(incrementing(key), at: entry)
+        cluster.wire.advance(by: .seconds(3))
+        #expect(cluster.answer(to: increment, at: entry) == nil)
+        _ = finish(&writer, from: commit, at: 1)
+        cluster.wire.advance(by: .milliseconds(50))
+
+        #expect(cluster.answer(to: increment, at: entry) == applied && cluster.held(key, at: 2) == "6")
+    }
+
+    @Test(
+        "An attempt to lock is told at once of a lock at a former primary, so that it can release its others")
+    func attemptAfterJoin() {
+        let key = cluster.key(ownedBy: [2, 0])
+        var (first, second) = (reading([key], .commit), reading([key], .commit))
+        _ = lockAndJoin(&first)
+        let start = cluster.wire.moment(of: 0).instant
+
+        #expect(answers(to: second.begin(), at: 1) == [SlotTransaction.busyAnswer])
+        #expect(cluster.wire.moment(of: 0).instant < start + .milliseconds(50))
+    }
+
+    @Test(
+        "A transaction without locks outlasts usual locks that follow each other on its keys",
+        arguments: 0..<3)
+    func consecutiveLocks(entry: Int) {
+        let pair = [
+            "{\(String(decoding: keys[0], as: UTF8.self))}a",
+            "{\(String(decoding: keys[0], as: UTF8.self))}b",
+        ]
+        .map(bytes)
+        let locks = cluster.replicas[0].locks
+        let now = cluster.wire.moment(of: 0).instant
+        #expect(locks.take([pair[0]], for: 7, until: now + .milliseconds(600), at: now))
+        #expect(locks.take([pair[1]], for: 8, until: now + .milliseconds(1_200), at: now))
+        let steps = pair.map { SlotTransaction.Step.update(EntryUpdate(key: $0, value: .edit(.add(1)))) }
+
+        let transfer = cluster.begin(.transaction(SlotTransaction(steps: steps), concern: .one), at: entry)
+        cluster.wire.advance(by: .milliseconds(1_400))
+
+        #expect(cluster.answer(to: transfer, at: entry)?.steps?.count == 2)
+        #expect(pair.map { cluster.held($0, at: 0) } == ["1", "1"])
+    }
 }
 
 extension KeyLocks {

@@ -73,6 +73,7 @@ struct ForwardedRequestExecutor: Sendable {
         }
         guard case .transaction(let transaction) = forwarded.operation, let locking = transaction.locking
         else {
+            if findings?.isKeyLocked == true { return .locked }
             return try executeUnlessLocked(forwarded, after: findings, at: now)
         }
         guard !primaryState.hasResigned else { return .refused(.notPrimary) }
@@ -80,6 +81,9 @@ struct ForwardedRequestExecutor: Sendable {
         let isCommit = locking.act == .commit
         let (locks, keys) = (replica.locks, isCommit ? locking.keys : transaction.keys + locking.keys)
         let takesLocks = locking.act.takesLocks
+        if findings?.isKeyLocked == true {
+            return takesLocks ? refuse(locking, of: keys, at: now.instant) : .locked
+        }
         if takesLocks {
             // A transaction that has queued renews its lock with its next attempt. Counting from the start of its wait keeps the
             // queued transactions of a crashed coordinator from each blocking the key for the full lock time.
@@ -97,7 +101,7 @@ struct ForwardedRequestExecutor: Sendable {
             }
             guard
                 locks.take(
-                    keys, for: holder, waitingSince: start, until: end, isLong: locking.span.isLong,
+                    keys, for: holder, waitingSince: start, until: end,
                     at: now.instant)
             else {
                 return refuse(locking, of: keys, at: now.instant)

@@ -16,8 +16,6 @@ package final class KeyLocks: Sendable {
         var holder: UInt64 = 0
         /// When the lock times out; zero once it is released, or another request has used the key after the timeout.
         var end = Instant.zero
-        /// Whether it may last for longer than a request's timeout.
-        var isLong = false
         /// The oldest comes first.
         var queue: [(waiter: LockWaiter, since: Instant)] = []
 
@@ -83,10 +81,6 @@ package final class KeyLocks: Sendable {
         }
     }
 
-    func hasLongLock(onAnyOf keys: [[UInt8]], at now: Instant) -> Bool {
-        keys.contains { locks[NearCache.hash(of: $0.span)].map { $0.isLong && now < $0.end } ?? false }
-    }
-
     /// Whether `holder` has each key, or nobody has it or has waited for it since before `start`.
     func areFree(_ keys: [[UInt8]], for holder: UInt64, waitingSince start: Instant, at now: Instant) -> Bool
     {
@@ -103,7 +97,7 @@ package final class KeyLocks: Sendable {
     /// Locks all keys until `end`, or none; returns whether it did.
     func take(
         _ keys: [[UInt8]], for holder: UInt64, waitingSince start: Instant, until end: Instant,
-        isLong: Bool = false, at now: Instant
+        at now: Instant
     ) -> Bool {
         let hashes = keys.map { NearCache.hash(of: $0.span) }
         return grants.withLock { grants in
@@ -119,7 +113,7 @@ package final class KeyLocks: Sendable {
                 let slot = Int(KeySlot(of: key.span).index)
                 grants.slotEnds[slot] = max(grants.slotEnds[slot], end)
                 locks.update(hash) {
-                    $0 = Lock(holder: holder, end: end, isLong: isLong, queue: $0?.queue ?? [])
+                    $0 = Lock(holder: holder, end: end, queue: $0?.queue ?? [])
                 }
             }
             return true

@@ -24,6 +24,9 @@ struct LockWaits: ~Copyable {
 
     private typealias Key = GenerationalTable<Wait>.Key
 
+    /// How soon a request asks again about a lock at a former primary, whose end wakes nobody.
+    private static let pollInterval = Duration.milliseconds(4)
+
     private let locks: KeyLocks
     private let plane: Int
     private let interval: Duration
@@ -41,7 +44,7 @@ struct LockWaits: ~Copyable {
     var nextDeadline: Instant { timetable.next }
 
     /// Queues a request that a lock has stopped; unless it asks for locks itself, it goes before all those that do.
-    mutating func add(_ forwarded: consuming ForwardedRequest, at now: Instant) {
+    mutating func add(_ forwarded: consuming ForwardedRequest, isLockedElsewhere: Bool, at now: Instant) {
         let (keys, former) = (forwarded.operation.keys, forwarded.lockTicket.map(Key.init))
         let key = former.flatMap { waits.contains($0) ? $0 : nil } ?? waits.insert(Wait(keys: keys))
         forwarded.lockTicket = key.rawValue
@@ -49,7 +52,8 @@ struct LockWaits: ~Copyable {
         let start = forwarded.operation.locking?.act.takesLocks == true ? forwarded.beganAt : .zero
         let end = locks.enqueue(
             LockWaiter(plane: plane, ticket: key.rawValue), for: keys, since: start, at: now)
-        let dueAt = min(end ?? now + .milliseconds(1), now + interval, forwarded.endsAt)
+        let pause = isLockedElsewhere ? Self.pollInterval : .milliseconds(1)
+        let dueAt = min(end ?? now + pause, now + interval, forwarded.endsAt)
         waits[key] = Wait(keys: keys, forwarded: forwarded, dueAt: dueAt)
         timetable.add(key, at: dueAt)
     }

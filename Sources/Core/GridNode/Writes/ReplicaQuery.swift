@@ -41,6 +41,8 @@ struct ReplicaQuery: ~Copyable {
         var expectedKeys: [[UInt8]] = []
         /// Whether the query has ignored an outdated value, which its holder would still hand to a reader.
         var hasVetoedCopy = false
+        /// Whether the query has ended early, because a former primary still has a lock on one of the keys.
+        var isKeyLocked = false
     }
 
     struct Poll: Sendable {
@@ -377,6 +379,11 @@ struct ReplicaQuery: ~Copyable {
         timetable.skip { [polls] in !polls.contains($0) }
         let ownership = poll.round.ownership
         var forwarded = poll.forwarded
+        // As a dispute, this would make the sender insist, and an attempt to lock would keep its other locks while it retries.
+        if poll.tally.isKeyLocked, !forwarded.operation.access.passesLocks {
+            return .decide(
+                forwarded, under: ownership, after: Findings(ownership: ownership, isKeyLocked: true))
+        }
         let isBehind = mayHaveMissedChanges(for: forwarded, at: now.wall)
         // A respondent that still considers this node dead has no veto against its copy, so a node that is behind cannot insist.
         if poll.reason == .takeover || poll.reason == .standIn, !poll.isFetch,

@@ -58,6 +58,8 @@ struct ReplicaQueryResponse: Hashable, Sendable {
         case nowhere
         case elsewhere
         case inThisSlot
+        /// It has a lock on this very key, and claims the slot for that reason alone; 0.5.0 reads this as ``inThisSlot``.
+        case lockOnKey
     }
 
     var primary = Primary.undisputed
@@ -111,9 +113,11 @@ extension ReplicaQueryResponse {
             locks.release([queryRequest.key], of: holder, at: now.instant)
         }
         // A lock from this node's time as primary stops all but its holder. Members of 0.2.0 only set `isOfLockHolder`.
+        var hasOnlyLock = false
         if !queryRequest.isOfLockHolder, queryResponse.primary != .respondent(isConfirmed: true),
             locks.blocks(queryRequest.key.span, against: queryRequest.lockHolder ?? 0, at: now.instant)
         {
+            hasOnlyLock = queryResponse.primary == .undisputed
             queryResponse.primary = .respondent(isConfirmed: false)
         }
         if queryRequest.wantsWatermark {
@@ -125,6 +129,7 @@ extension ReplicaQueryResponse {
             queryResponse.leftovers =
                 leftovers.exist(in: slot, at: now.instant)
                 ? .inThisSlot : leftovers.mayExist ? .elsewhere : .nowhere
+            if hasOnlyLock { queryResponse.leftovers = .lockOnKey }
         }
         let marks = replica.historyCheck.marks
         let held = replica.store.metadata(forKey: queryRequest.key.span, in: slot)

@@ -93,7 +93,7 @@ struct RequestForwarder: ~Copyable {
     private static let longestPause = Duration.milliseconds(16)
     /// How much longer the forwarder waits for each byte of a request; this assumes 16 MB per second.
     private static let nanosecondsPerByte = 60
-    /// For how many write timeouts a request waits behind long key locks, which is longer than any of them lasts.
+    /// For how many write timeouts a request waits behind key locks, which is longer than any of them lasts.
     private static let timeoutsBehindLocks = 128
     /// For how many write timeouts a part of a transaction waits for a busy primary; the others may have committed theirs.
     private static let timeoutsOfPart = 10
@@ -123,9 +123,6 @@ struct RequestForwarder: ~Copyable {
         // This fails only if a clock is off by more than the permitted offset; the stand-in may then stamp below the deadline.
         if let deadline = forwarded.history.expiredDeadline.take() {
             try? replica.clock.observe(deadline, at: now.wall)
-        }
-        if forwarded.lockTicket != nil, !keepsWaitingForLock(&forwarded, at: now) {
-            return .answer(forwarded, .decided(SlotTransaction.busyAnswer))
         }
         if forwarded.endsAt <= now.instant, forwarded.outlastsTimeout {
             guard forwarded.isForUser else { return .answer(forwarded, .again) }
@@ -218,17 +215,18 @@ struct RequestForwarder: ~Copyable {
         forwarded.renewTimeout(upTo: configuration.writeTimeout * Self.timeoutsOfPart, at: now.instant)
     }
 
-    /// Keeps a request from timing out behind a long lock; returns `false` if its sender has to be told that it is still waiting.
-    @inline(never)
-    private func keepsWaitingForLock(_ forwarded: inout ForwardedRequest, at now: Moment) -> Bool {
-        guard forwarded.operation.isLockless,
-            replica.locks.hasLongLock(onAnyOf: forwarded.operation.keys, at: now.instant)
-        else { return true }
+    /// Keeps a request that a key lock has just stopped from timing out; `false` if its sender has to be told that it is still waiting.
+    ///
+    /// Even usual locks can outlast a timeout: one after the other on several keys, or at a former primary and the present one.
+    func keepsWaitingForLock(_ forwarded: inout ForwardedRequest, at now: Moment) -> Bool {
+        guard outlastsLocks(forwarded) else { return true }
         forwarded.renewTimeout(upTo: configuration.writeTimeout * Self.timeoutsBehindLocks, at: now.instant)
         let end = min(forwarded.endsAt, forwarded.beganAt + configuration.failoverTimeout)
-        return forwarded.isForUser
-            || now.instant + configuration.probeDelay < end
-                && !forwarded.isExpired(by: replica.clock, at: now.wall)
+        return forwarded.isForUser || now.instant + configuration.probeDelay < end
+    }
+
+    private func outlastsLocks(_ forwarded: borrowing ForwardedRequest) -> Bool {
+        forwarded.operation.isLockless && replica.ownership.isSupported(.longLocks)
     }
 
     /// Whether a request waits for the placement that is due, because the primary has announced its departure or may have.
@@ -317,6 +315,9 @@ struct RequestForwarder: ~Copyable {
             preconditionFailure("an order that has its answer is not tried again")
         case .again:
             mayGoOn = !forwarded.isExpired(by: replica.clock, at: now.wall)
+            if !mayGoOn, forwarded.lockTicket != nil, outlastsLocks(forwarded) {
+                return .answer(forwarded, .decided(SlotTransaction.busyAnswer))
+            }
         case .inDoubt:
             mayGoOn = forwarded.history.abandoned != nil
         case .notPrimary where forwarded.operation.isPlainRead:

@@ -34,6 +34,9 @@ struct TakeoverTally: Sendable {
         placedAt = ownership.placedAt
     }
 
+    /// Whether a former primary still has a lock on one of the keys.
+    var isKeyLocked: Bool { leftovers == .lockOnKey }
+
     mutating func add(_ queryResponse: ReplicaQueryResponse, of node: UInt16) {
         switch queryResponse.primary {
         case .undisputed: break

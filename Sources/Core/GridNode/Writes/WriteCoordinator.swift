@@ -349,7 +349,11 @@ struct WriteCoordinator: ~Copyable {
             case .refused(let answer):
                 return .retry(forwarded, after: answer)
             case .locked:
-                lockWaits.add(forwarded, at: now.instant)
+                var forwarded = forwarded
+                guard forwarder.keepsWaitingForLock(&forwarded, at: now) else {
+                    return .answer(forwarded, .decided(SlotTransaction.busyAnswer))
+                }
+                lockWaits.add(forwarded, isLockedElsewhere: findings?.isKeyLocked == true, at: now.instant)
                 return nil
             }
         } catch {
