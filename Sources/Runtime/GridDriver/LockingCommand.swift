@@ -1,7 +1,6 @@
-import GridDeterminism
-import GridDriver
+package import GridDeterminism
 import GridNode
-import GridReplication
+package import GridReplication
 import GridRuntime
 
 /// Sees a client's command through its use of key locks: admits it before the first lock, holds back a commit whose locks are too
@@ -10,22 +9,22 @@ import GridRuntime
 /// The age is checked here because a stall or a slow client can delay a commit after the transaction has decided on it.
 ///
 /// Confined to the thread of the connection's loop.
-final class LockingCommand {
+package final class LockingCommand {
     private let plane: PlaneDriver
     private var locks: AskedLocks
     /// Set from the first attempt to lock until the locks are released.
     private var admission: TransactionGate.Admission?
 
-    init(on plane: PlaneDriver, of node: NodeDriver) {
+    package init(on plane: PlaneDriver, of node: NodeDriver) {
         self.plane = plane
         locks = AskedLocks(writeTimeout: node.configuration.node.dataPlane.writeTimeout)
     }
 
     /// Whether others may be waiting for the command, so that it must not wait for its client.
-    var isUnderWay: Bool { admission != nil }
+    package var isUnderWay: Bool { admission != nil }
 
     /// Returns whether the next requests of the command go out; otherwise the caller must ``postpone(_:then:)`` them.
-    func clears(_ requests: [CacheRequest]) -> Bool {
+    package func clears(_ requests: [CacheRequest]) -> Bool {
         guard let locking = requests.first?.locking else { return true }
         if locking.act.takesLocks {
             if let holder = locks.holder, holder != locking.holder { end() }
@@ -39,28 +38,28 @@ final class LockingCommand {
     }
 
     /// Answers requests that were not cleared as deferred, as soon as the transaction may lock its keys.
-    func postpone(_ requests: [CacheRequest], then completion: @escaping ([CacheAnswer]) -> Void) {
+    package func postpone(_ requests: [CacheRequest], then completion: @escaping ([CacheAnswer]) -> Void) {
         let resume = { [count = requests.count] in completion(Array(repeating: .deferred, count: count)) }
         guard let admission, !admission.isGranted else { return resume() }
         plane.transactions.wait(for: admission, resume)
     }
 
     /// Notes the answer to a request that has begun at `start`.
-    func note(_ answer: CacheAnswer, to request: CacheRequest, since start: Instant) {
+    package func note(_ answer: CacheAnswer, to request: CacheRequest, since start: Instant) {
         guard let admission else { return }
         plane.transactions.note(
             answer, to: request, after: plane.loop.now.elapsed(since: start), of: admission)
     }
 
     /// Makes room for the next transaction if the round that has just been answered has released the locks.
-    func endRound() {
+    package func endRound() {
         if locks.holder == nil { leaveGate() }
     }
 
     /// Releases whatever the command still has, when it or its connection has ended.
     ///
     /// While a round `isPending` it can still be granted locks, so the call has to be repeated when that is answered.
-    func end(isPending: Bool = false) {
+    package func end(isPending: Bool = false) {
         leaveGate()
         guard locks.holder != nil else { return }
         let releases = locks.releases

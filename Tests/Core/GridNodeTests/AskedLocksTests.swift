@@ -2,7 +2,7 @@ import GridDeterminism
 import GridReplication
 import Testing
 
-@testable import GridSidecar
+@testable import GridNode
 
 @Suite("The key locks that a command has asked for")
 struct AskedLocksTests {
