@@ -114,6 +114,18 @@ final class SimulatedHost: NodeHost {
     }
 
     func submit(
+        _ transaction: CrossSlotTransaction, holding ticket: RequestTicket,
+        _ completion: @escaping @Sendable (CrossSlotTransaction.Outcome) -> Void
+    ) {
+        let outcome = answer(holding: ticket) {
+            $0.begin(transaction, holding: ticket, life: life, of: member, $1)
+        }
+        guard ticket.isAwaited else { return }
+        deliverUpdates()
+        completion(outcome ?? .torn(.interrupted(writes: true)))
+    }
+
+    func submit(
         _ clusterQuery: ClusterQuery, holding ticket: RequestTicket,
         _ completion: @escaping @Sendable (Result<ClusterQueryResults, OperationFailure>) -> Void
     ) {

@@ -10,6 +10,22 @@ struct JointWriteTests {
         Dictionary(uniqueKeysWithValues: keys.map { ($0, value) })
     }
 
+    @Test("Racing calls leave no mixture")
+    func racing() async throws {
+        let rig = try ServiceRig()
+
+        for _ in 0..<20 {
+            async let first: Void = rig.app.set(Self.entries(of: "a"))
+            async let second: Void = rig.app.set(Self.entries(of: "b"))
+            async let third: Void = rig.app.delete(Self.keys)
+            _ = try await (first, second, third)
+
+            var left: Set<[UInt8]?> = []
+            for key in Self.keys { left.insert(try await rig.app.get(key, level: .all)) }
+            #expect(left.count == 1)
+        }
+    }
+
     @Test("An invalid key refuses the whole call")
     func invalidKey() async throws {
         let rig = try ServiceRig()

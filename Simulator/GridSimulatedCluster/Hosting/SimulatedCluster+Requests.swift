@@ -43,6 +43,42 @@ extension SimulatedCluster {
             + .seconds(1)
     }
 
+    /// Begins a transaction over several primaries, which goes on as time passes; returns how long to wait for it at most.
+    package func begin(
+        _ transaction: CrossSlotTransaction, holding ticket: RequestTicket, life number: Int, of member: Int,
+        _ completion: @escaping (CrossSlotTransaction.Outcome) -> Void
+    ) -> Instant {
+        let writeTimeout = askedLife(number, of: member)?.configuration.dataPlane.writeTimeout ?? .zero
+        var locks = AskedLocks(writeTimeout: writeTimeout)
+        transaction.run(
+            holding: ticket,
+            by: { [unowned self] requests, answered in
+                whenRunning(member, after: .zero) { [unowned self] in
+                    guard !locks.areTooOld(for: requests, at: now) else {
+                        return answered(requests.map { _ in .deferred })
+                    }
+                    locks.note(requests, at: now)
+                    begin(requests, life: number, of: member, answered)
+                }
+            }, then: completion)
+        return now + LockSpan.longest.lockTime(writeTimeout: writeTimeout) * 8
+    }
+
+    private func begin(
+        _ requests: [CacheRequest], life number: Int, of member: Int,
+        _ completion: @escaping ([CacheAnswer]) -> Void
+    ) {
+        var (answers, openCount) = (requests.map { _ in CacheAnswer.missing }, requests.count)
+        for (index, request) in requests.enumerated() {
+            _ = begin(request, life: number, of: member) { [unowned self] answer in
+                note("\(members[member].name): \(request.sentence): \(answer.account)", .other, by: member)
+                answers[index] = answer
+                openCount -= 1
+                if openCount == 0 { completion(answers) }
+            }
+        }
+    }
+
     /// Ends the wait for a request once its member runs, and adds the outcome to the account.
     package func conclude(_ request: CacheRequest, with answer: CacheAnswer?, of member: Int) -> CacheAnswer {
         waitOutPause(of: member)
@@ -53,18 +89,21 @@ extension SimulatedCluster {
 
     /// Sends a series of requests as time passes.
     package func send(_ background: BackgroundRequest, life number: Int, of member: Int) {
-        let step: () -> Void = { [unowned self] in begin(background, life: number, of: member) }
-        schedule(.step(step), at: now + background.delay)
+        whenRunning(member, after: background.delay) { [unowned self] in
+            _ = begin(background.request, life: number, of: member) { [unowned self] answer in
+                guard let next = background.next(answer, members[member].wall(at: now)) else { return }
+                send(next, life: number, of: member)
+            }
+        }
     }
 
-    private func begin(_ background: BackgroundRequest, life number: Int, of member: Int) {
-        if let end = pauseEnd(of: member) {
-            return schedule(.step({ [unowned self] in begin(background, life: number, of: member) }), at: end)
+    /// Schedules a step of a member's process, which waits for the end of a pause.
+    private func whenRunning(_ member: Int, after delay: Duration, _ body: @escaping () -> Void) {
+        let step: () -> Void = { [unowned self] in
+            guard let end = pauseEnd(of: member) else { return body() }
+            whenRunning(member, after: end.elapsed(since: now), body)
         }
-        _ = begin(background.request, life: number, of: member) { [unowned self] answer in
-            guard let next = background.next(answer, members[member].wall(at: now)) else { return }
-            send(next, life: number, of: member)
-        }
+        schedule(.step(step), at: now + delay)
     }
 
     /// Makes a change on the thread of the app, if no other copy is needed before it is acknowledged.

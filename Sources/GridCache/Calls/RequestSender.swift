@@ -42,6 +42,16 @@ struct RequestSender: Sendable {
         }
     }
 
+    /// The same for a transaction over several primaries; once its commit has begun, it finishes without the caller.
+    func perform(_ transaction: CrossSlotTransaction, within limit: CallLimit) async throws(GridCacheError)
+        -> CrossSlotTransaction.Outcome
+    {
+        guard limit.ignoresCancellation || !CallLimit.isCancelled else {
+            throw .cancelled(mayBeApplied: false)
+        }
+        return try await call(within: limit, writes: true) { host.submit(transaction, holding: $0, $1) }
+    }
+
     func find(_ clusterQuery: ClusterQuery, within limit: CallLimit = CallLimit())
         async throws(GridCacheError) -> ClusterQueryResults
     {

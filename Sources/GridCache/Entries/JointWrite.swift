@@ -1,4 +1,3 @@
-internal import GridDeterminism
 internal import GridNode
 internal import GridReplication
 
@@ -50,52 +49,10 @@ struct JointWrite: Sendable {
             // The slots may have just ceased to share a primary.
             if case .failed(let failure) = answer, failure != .notReady { return .refused(failure) }
         }
-        var parts = CrossSlotTransaction(
+        let parts = CrossSlotTransaction(
             requiring: [], steps: transaction.steps, holder: replica.locks.makeHolder(),
             concern: concern.core,
             joining: joining)
-        var (next, trustedUntil) = (parts.begin(), Instant.zero)
-        while true {
-            switch next {
-            case .ended(let outcome): return outcome
-            case .ask(let requests):
-                let isCommit = requests.contains(where: \.isUpdate)
-                if let locking = requests[0].locking, locking.act == .attempt {
-                    trustedUntil =
-                        cache.now + locking.span.trustedTime(writeTimeout: cache.options.writeTimeout)
-                }
-                // A lock may end before the commit arrives, so the keys are locked again, for longer.
-                guard !isCommit || requests.count == 1 || cache.now < trustedUntil else {
-                    next = parts.receive(requests.map { _ in .deferred })
-                    continue
-                }
-                // Once one part of the commit may have been sent, all must be.
-                do throws(GridCacheError) {
-                    next = parts.receive(
-                        try await perform(
-                            requests, within: isCommit ? CallLimit(ignoresCancellation: true) : limit()))
-                } catch {
-                    await abandon(parts)
-                    throw error
-                }
-            }
-        }
-    }
-
-    /// Releases the locks; those of a primary that does not answer soon time out.
-    private func abandon(_ parts: CrossSlotTransaction) async {
-        var parts = parts
-        guard case .ask(let releases) = parts.abandon() else { return }
-        let brief = CallLimit(deadline: cache.now + cache.sender.graceTime, ignoresCancellation: true)
-        _ = try? await perform(releases, within: brief)
-    }
-
-    /// Begins with the last request, so that locks are released before a wait even if requests run one at a time.
-    private func perform(_ requests: [CacheRequest], within limit: CallLimit) async throws(GridCacheError)
-        -> [CacheAnswer]
-    {
-        try await Array(requests.reversed()).concurrentMap(at: cache) { (request) throws(GridCacheError) in
-            try await cache.sender.perform(request, within: limit)
-        }.reversed()
+        return try await cache.sender.perform(parts, within: limit())
     }
 }

@@ -51,6 +51,11 @@ package protocol NodeHost: AnyObject, Sendable {
         _ request: CacheRequest, holding ticket: RequestTicket,
         _ completion: @escaping @Sendable (CacheAnswer) -> Void)
 
+    /// The same for a transaction over several primaries, which can be withdrawn until its commit.
+    func submit(
+        _ transaction: CrossSlotTransaction, holding ticket: RequestTicket,
+        _ completion: @escaping @Sendable (CrossSlotTransaction.Outcome) -> Void)
+
     /// The same for a cluster query.
     func submit(
         _ clusterQuery: ClusterQuery, holding ticket: RequestTicket,

@@ -179,6 +179,24 @@ package final class NodeDriver: Sendable {
         if !isTaken { completion(.failed(.shuttingDown)) }
     }
 
+    /// Runs a transaction over several primaries on one of the loops, once it is admitted, and calls `completion` there.
+    package func submit(
+        _ transaction: CrossSlotTransaction, holding ticket: RequestTicket,
+        _ completion: @escaping @Sendable (CrossSlotTransaction.Outcome) -> Void
+    ) {
+        let (plane, trace) = (nextPlane(), TraceContext.ofTask)
+        let isTaken = plane.loop.submit {
+            let locks = LockingCommand(on: plane, of: self)
+            transaction.run(holding: ticket) {
+                TransactionRound(of: $0, under: locks, on: plane, tracedBy: trace, $1).begin()
+            } then: {
+                locks.end()
+                completion($0)
+            }
+        }
+        if !isTaken { completion(.refused(.shuttingDown)) }
+    }
+
     /// Runs a cluster-wide query on one of the loops, and calls `completion` there.
     package func perform(
         _ clusterQuery: ClusterQuery,

@@ -386,14 +386,17 @@ struct CrossSlotTests {
         .map(bytes)
         let locks = cluster.replicas[0].locks
         let now = cluster.wire.moment(of: 0).instant
-        #expect(locks.take([pair[0]], for: 7, until: now + .milliseconds(600), at: now))
-        #expect(locks.take([pair[1]], for: 8, until: now + .milliseconds(1_200), at: now))
+        #expect(locks.take([pair[0]], for: 7, waitingSince: now, until: now + .milliseconds(600), at: now))
+        #expect(locks.take([pair[1]], for: 8, waitingSince: now, until: now + .milliseconds(1_200), at: now))
         let steps = pair.map { SlotTransaction.Step.update(EntryUpdate(key: $0, value: .edit(.add(1)))) }
 
         let transfer = cluster.begin(.transaction(SlotTransaction(steps: steps), concern: .one), at: entry)
         cluster.wire.advance(by: .milliseconds(1_400))
 
-        #expect(cluster.answer(to: transfer, at: entry)?.steps?.count == 2)
+        guard case .decided(.some) = cluster.answer(to: transfer, at: entry) else {
+            Issue.record("the transaction was not executed")
+            return
+        }
         #expect(pair.map { cluster.held($0, at: 0) } == ["1", "1"])
     }
 }
