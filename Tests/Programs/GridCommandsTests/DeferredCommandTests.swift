@@ -1,4 +1,5 @@
 import GridReplication
+import GridVersioning
 import Testing
 
 @testable import GridCommands
@@ -65,6 +66,28 @@ struct DeferredCommandTests {
             ["DEL old", "RANDOMKEY", "SET new 1", "KEYS *", "DBSIZE", "RANDOMKEY", "SET late 1"], by: client)
 
         #expect(reply == "*7\r\n:1\r\n$-1\r\n+OK\r\n*1\r\n$3\r\nnew\r\n:1\r\n$3\r\nnew\r\n+OK\r\n")
+    }
+
+    @Test(
+        "A listing names a key that its run has found, once, whatever the members say",
+        arguments: [nil, 0, 1])
+    func foundKey(namingPage: Int?) throws {
+        let (key, cursor) = (Array("a".utf8), try #require(KeyCursor(rawValue: 1 << 16 | 1)))
+        let version = Version(timestamp: HybridTimestamp(packed: 1), origin: OriginTag(rawValue: 1))
+        let copy = EntryCopy(
+            FoundEntry(value: [], version: version, expiry: nil), ofKey: key, keepsEdits: false)
+        var (listings, listed) = (KeyListings(), [[UInt8]]())
+
+        for page in 0..<2 {
+            var found = ClusterQueryResults(
+                keys: page == namingPage ? [key] : [], next: page == 0 ? cursor : nil)
+            _ = listings.amend(
+                &found, of: .list(from: page == 0 ? nil : cursor, limit: 10), by: [copy], of: [key]
+            ) { _ in 0 }
+            listed += found.keys
+        }
+
+        #expect(listed == [key])
     }
 
     @Test("Messages are published in their order, also around a script")

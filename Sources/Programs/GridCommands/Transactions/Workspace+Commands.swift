@@ -37,9 +37,9 @@ extension Workspace {
             blocking.writeNothing(to: &client.reply)
             return .replied
         case .clusterQuery(let clusterQuery, let continuation):
-            guard KeyChanges.canAmend(clusterQuery) else { return .impossible }
+            guard KeyListings.canAmend(clusterQuery) else { return .impossible }
             guard var found = findings.findings(of: clusterQuery) else { return .interrupted }
-            keyChanges.amend(&found, of: clusterQuery)
+            amend(&found, of: clusterQuery)
             do throws(CommandError) {
                 return finish(try continuation(found, &client), &client)
             } catch {

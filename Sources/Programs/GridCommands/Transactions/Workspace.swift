@@ -31,6 +31,7 @@ struct Workspace: Sendable {
     /// Keys that commands asked for without a copy being there; their entries are guessed, so that one run finds many.
     private(set) var missingKeys: [[UInt8]] = []
     private var guesses: KeyGuesses
+    private var listings = KeyListings()
     /// If not, a missing key is taken to be absent.
     var usesModels = false
     /// How many more commands may run on guesses; the budget grows with the arguments, keys and elements that the run has seen.
@@ -318,13 +319,12 @@ struct Workspace: Sendable {
         return CollectionReport(result: result, version: version)
     }
 
-    /// Which of the keys that the commands have used exist.
-    var keyChanges: KeyChanges {
-        var changes = KeyChanges()
-        for (key, copy) in zip(keys, copies) where copy.isUsed {
-            changes.add(key, existed: copy.original != nil, exists: copy.current != nil)
-        }
-        return changes
+    /// Makes what the members have listed, counted or drawn agree with the copies.
+    mutating func amend(_ found: inout ClusterQueryResults, of clusterQuery: ClusterQuery) {
+        var listings = exchange(&self.listings, with: KeyListings())
+        let consulted = listings.amend(&found, of: clusterQuery, by: copies, of: keys, index: knownIndex)
+        self.listings = listings
+        for index in consulted where !copies[index].isChanged { copies[index].isRead = true }
     }
 
     /// Makes the commit depend on the keys that were only overwritten, too.

@@ -77,7 +77,7 @@ def _compare(event: Event, model: Event, entries: Entries) -> None:
         if name in forms.UNCOMPARED or is_unfinished:
             pair = [each if each.is_error else Value("+", b"any reply") for each in pair]
         elif name in ("KEYS", "SCAN"):
-            pair = _own_changes(
+            pair = _own_keys(
                 [each.elements[1] if name == "SCAN" else each for each in pair], database, entries
             )
         elif name in TOLERANCES:
@@ -86,14 +86,9 @@ def _compare(event: Event, model: Event, entries: Entries) -> None:
         dialects.require_equal("same replies", command, *pair)
 
 
-def _own_changes(listings: Sequence[Value], database: int, entries: Entries) -> list[Value]:
-    """Of Valkey's listing and the node's, the keys that their transaction has created or removed."""
-    listed = {key.text for key in listings[0].elements}
-    own = {
-        key.encode()
-        for (place, key), entry in entries.items()
-        if place == database and bool(entry) != (key.encode() in listed)
-    }
+def _own_keys(listings: Sequence[Value], database: int, entries: Entries) -> list[Value]:
+    """Of Valkey's listing and the node's, the keys that their transaction uses."""
+    own = {key.encode() for place, key in entries if place == database}
     return [
         replace(each, elements=tuple(sorted({key for key in each.elements if key.text in own})))
         for each in listings
