@@ -6,9 +6,9 @@ import Testing
 struct BinaryKeyTests {
     private let key: [UInt8] = [0xFF, 1, 0x6B]
 
-    @Test("Without keysSpanDatabases, a key with the prefix of database 1 is one of database 0")
+    @Test("A key with the prefix of database 1 is one of database 0")
     func databaseZero() async throws {
-        let cache = try await startSingle { $0.keysSpanDatabases = false }
+        let cache = try await startSingle()
         var changes = try await cache.changes(prefix: [0xFF] as [UInt8]).makeAsyncIterator()
 
         try await cache.set(key, to: "1")
@@ -25,7 +25,7 @@ struct BinaryKeyTests {
 
     @Test("A prefix does not match what precedes a key in its name")
     func prefixes() async throws {
-        let cache = try await startSingle { $0.keysSpanDatabases = false }
+        let cache = try await startSingle()
         var changes = try await cache.changes(prefix: [0xFF, 0] as [UInt8]).makeAsyncIterator()
 
         try await cache.set(key, to: "1")
@@ -35,9 +35,9 @@ struct BinaryKeyTests {
         await cache.shutdown()
     }
 
-    @Test("By default that prefix reaches database 1")
+    @Test("With keysSpanDatabases, that prefix reaches database 1")
     func spanning() async throws {
-        let cache = try await startSingle()
+        let cache = try await startSingle { $0.keysSpanDatabases = true }
 
         try await cache.set(key, to: "1")
 

@@ -205,8 +205,8 @@ extension GridCache {
         }
         /// Whether a key that begins with the bytes 255 and *n*, from 1 to 15, stands for the rest of it in logical database *n*.
         ///
-        /// Turn it off if the app shares binary keys, such as digests, with Redis clients. Every key is then one of database 0.
-        public var keysSpanDatabases = true
+        /// It is off by default, because a binary key such as a digest can begin that way by chance.
+        public var keysSpanDatabases = false
         /// How long tombstones are kept while a member that may lack them is missing: 30 seconds to a year.
         ///
         /// While all members are present, tombstones are collected within a minute, or within 15 minutes of

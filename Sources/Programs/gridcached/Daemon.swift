@@ -164,7 +164,6 @@ struct Daemon {
         }
         // The keys of HTTP clients are those of database 0, whatever their bytes are.
         var cacheOptions = options
-        cacheOptions.keysSpanDatabases = false
         cache = GridCache(host: node, options: cacheOptions)
         adoptKeySpaceLimits(of: configuration)
         limitClientBuffers()
