@@ -71,9 +71,9 @@ struct OptimisticTransaction: Sendable {
 
     /// Runs the steps of one command atomically.
     static func ofOneCommand(
-        _ keys: [[UInt8]], wholeKeyCount: Int = .max, _ client: inout ClientState,
+        _ keys: [[UInt8]], wholeKeyCount: Int = .max,
         _ steps: @escaping @Sendable (ClientState) -> CommandOutcome
-    ) throws(CommandError) -> CommandOutcome {
+    ) -> CommandOutcome {
         .runOptimistically(
             OptimisticTransaction(of: keys, wholeKeyCount: wholeKeyCount) { workspace, client in
                 _ = workspace.finish(steps(client), &client)

@@ -48,8 +48,6 @@ struct QueuedCommands: Sendable {
         }
     }
 
-    var count: Int { commands.count }
-
     /// The commands of the atomic part, with each `SELECT`.
     var atomicPart: [(request: RESPRequest, role: Role)] {
         commands.filter { !$0.role.isDeferred || $0.role == .selecting }

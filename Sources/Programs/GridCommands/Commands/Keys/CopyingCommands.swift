@@ -28,7 +28,7 @@ extension CommandTable {
             throw CommandError("ERR source and destination objects are the same")
         }
         let condition: EntryUpdate.Condition = replaces ? .always : .ifAbsent
-        return try OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1, &client) { client in
+        return OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1) { client in
             .proceed([.orderedRead(key: source)]) { answers, client in
                 guard let entry = answers[0].entry else {
                     client.reply.writeInteger(0)
@@ -51,7 +51,7 @@ extension CommandTable {
         }
         let source = request.bytes(at: 1)
         let target = keySpace.name(of: client.keySpace.key(named: source) ?? source)
-        return try OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1, &client) { _ in
+        return OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1) { _ in
             .proceed([.orderedRead(key: source)]) { answers, client in
                 guard answers[0].entry != nil else {
                     client.reply.writeInteger(0)
@@ -66,7 +66,7 @@ extension CommandTable {
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
         let (source, target) = (request.bytes(at: 1), request.bytes(at: 2))
-        return try OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1, &client) { client in
+        return OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1) { client in
             rename(source, to: target, client, .always) { $0.writeOkay() }
         }
     }
@@ -75,7 +75,7 @@ extension CommandTable {
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
         let (source, target) = (request.bytes(at: 1), request.bytes(at: 2))
-        return try OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1, &client) { client in
+        return OptimisticTransaction.ofOneCommand([source, target], wholeKeyCount: 1) { client in
             rename(source, to: target, client, .ifAbsent) { $0.writeInteger(1) }
         }
     }

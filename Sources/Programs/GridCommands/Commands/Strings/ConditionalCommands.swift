@@ -19,7 +19,7 @@ enum ConditionalCommands {
         guard request.count > 2 else { return deletion(of: key, client) }
         guard request.count == 4 else { throw .wrongArgumentCount(of: "delex") }
         let wrongType = CommandError("ERR Key should be of string type if conditions are specified")
-        return try delete(key, if: ValueCondition(request, at: 2), wrongType: wrongType, &client)
+        return delete(key, if: ValueCondition(request, at: 2), wrongType: wrongType)
     }
 
     private static func deleteIfEqual(_ request: RESPRequest, _ client: inout ClientState)
@@ -27,14 +27,14 @@ enum ConditionalCommands {
         -> CommandOutcome
     {
         let condition = ValueCondition(equalTo: request.bytes(at: 2))
-        return try delete(request.bytes(at: 1), if: condition, wrongType: .wrongType, &client)
+        return delete(request.bytes(at: 1), if: condition, wrongType: .wrongType)
     }
 
     /// As in Redis, a condition that cannot be read is an error only if the key exists.
     private static func delete(
-        _ key: [UInt8], if condition: ValueCondition?, wrongType: CommandError, _ client: inout ClientState
-    ) throws(CommandError) -> CommandOutcome {
-        try OptimisticTransaction.ofOneCommand([key], &client) { _ in
+        _ key: [UInt8], if condition: ValueCondition?, wrongType: CommandError
+    ) -> CommandOutcome {
+        OptimisticTransaction.ofOneCommand([key]) { _ in
             .proceed([.orderedRead(key: key)]) { answers, client throws(CommandError) in
                 if let entry = answers[0].entry {
                     guard entry.kind == nil else { throw wrongType }
@@ -84,7 +84,7 @@ enum ConditionalCommands {
         let writes = pairs.map { client.change(EntryUpdate(key: $0.key, rule, operand: $0.value)) }
         let storing = CommandOutcome.performAll(writes, then: .one)
         guard options.condition != .always else { return storing }
-        return try OptimisticTransaction.ofOneCommand(pairs.map(\.key), &client) { _ in
+        return OptimisticTransaction.ofOneCommand(pairs.map(\.key)) { _ in
             .proceed(pairs.map { .orderedRead(key: $0.key) }) { answers, client in
                 if answers.allSatisfy({ ($0.entry == nil) == (options.condition == .ifAbsent) }) {
                     return storing

@@ -32,7 +32,7 @@ extension CommandTable {
             key: request.bytes(at: 1), options.rule(for: client), operand: request.bytes(at: 2))
         let condition = options.valueConditionIndex.flatMap { ValueCondition(request, at: $0) }
         let reply = options.reply
-        return try OptimisticTransaction.ofOneCommand([update.key], &client) { client in
+        return OptimisticTransaction.ofOneCommand([update.key]) { client in
             .proceed([.orderedRead(key: update.key)]) { answers, client throws(CommandError) in
                 guard answers[0].entry?.kind == nil else { throw .wrongType }
                 if try condition?.holds(for: answers[0].entry?.value) != false {
