@@ -164,6 +164,7 @@ final class SnapshotTests: Sendable {
 
         let cache = try await start {
             ($0.snapshots.url, $0.snapshots.sourceURL) = ("", "file://\(fixture.path)")
+            $0.keysSpanDatabases = true
         }[0]
 
         #expect(cache.snapshots.restoredEntryCount == 6 && cache.snapshots.problem == nil)
@@ -184,7 +185,9 @@ final class SnapshotTests: Sendable {
             path: "Fixtures/snapshot-0.2.0")
         try FileManager.default.copyItem(at: fixture, to: folder)
 
-        let cache = try await start { ($0.snapshots.maximumAge, $0.snapshots.keptCount) = (.zero, 1) }[0]
+        let cache = try await start {
+            ($0.snapshots.maximumAge, $0.snapshots.keptCount, $0.keysSpanDatabases) = (.zero, 1, true)
+        }[0]
 
         #expect(cache.snapshots.restoredEntryCount == 12 && cache.snapshots.problem == nil)
         for count in [3, 300] {
