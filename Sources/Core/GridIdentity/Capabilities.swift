@@ -94,6 +94,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let sparedLocks = Capabilities(rawValue: 274_877_906_944)
     /// Not a capability: the member has no seed but itself, so after a restart it finds its cluster only if it is called.
     package static let awaitsCalls = Capabilities(rawValue: 549_755_813_888)
+    /// Shared settings with a name: the eviction policy, and the time of a delayed flush.
+    package static let namedSettings = Capabilities(rawValue: 1_099_511_627_776)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -103,7 +105,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
         .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
         .watchDeadlines, .messageBatches, .jointTransactions, .slotClaims, .prompts, .requestChains,
-        .longLocks,
-        .sparedLocks,
+        .longLocks, .sparedLocks, .namedSettings,
     ]
 }

@@ -5,16 +5,18 @@ import GridConfiguration
 import GridDriver
 import GridIdentity
 import GridNode
+import GridReplication
 import GridRuntime
 import GridSidecar
 import GridStore
 import GridTLS
+import GridVersioning
 
 extension Daemon {
     /// Rereads the settings and the files that they name, and applies those that can change while the node runs.
     ///
     /// If any setting or file is invalid, nothing changes.
-    func reload() {
+    func reload(since applied: inout LiveSettings) {
         supervisor.tell(.reloading(since: SystemClock().monotonic))
         defer { supervisor.tell { $0.afterReload } }
         let latest: SidecarConfiguration
@@ -39,15 +41,7 @@ extension Daemon {
         } catch {
             return refuse(error.problems, "node.credentials_refused")
         }
-        log.level = latest.log.level
-        adoptClientCount(latest.resp.maximumClientCount)
-        // Set the policy before the memory limits, because lowering a limit evicts by it.
-        node.replica.store.setEvictionPolicy(latest.member.evictionPolicy)
-        adoptKeySpaceLimits(of: latest)
-        let memoryLimit = latest.storage.memoryLimitInBytes
-        if memoryLimit != cache.memoryLimitInBytes, (try? cache.setMemoryLimit(memoryLimit)) == nil {
-            waiting.append("storage.max_memory_mb")
-        }
+        waiting += adopt(latest, since: &applied)
         for warning in latest.warnings(with: contents) {
             log.write(LogEvent(.warn, "configuration.doubtful").with("reason", warning))
         }
@@ -58,6 +52,38 @@ extension Daemon {
         }
         logExpiringCertificates()
         log.write(LogEvent(.info, "configuration.reloaded"))
+    }
+
+    /// Applies and logs the live settings that have changed; returns those that need a restart after all.
+    private func adopt(_ latest: SidecarConfiguration, since applied: inout LiveSettings) -> [String] {
+        let (wanted, replica) = (LiveSettings(of: latest), node.replica)
+        func adopt<Value: Equatable>(
+            _ setting: String, _ path: WritableKeyPath<LiveSettings, Value>, _ apply: (Value) throws -> Void
+        ) -> String? {
+            guard wanted[keyPath: path] != applied[keyPath: path] else { return nil }
+            do { try apply(wanted[keyPath: path]) } catch { return setting }
+            applied[keyPath: path] = wanted[keyPath: path]
+            log.write(
+                LogEvent(.info, "configuration.changed").with("setting", setting)
+                    .with("value", latest.shownText(of: setting)))
+            return nil
+        }
+        // The policy comes before the memory limits, because lowering a limit evicts by it.
+        var waiting = [
+            adopt("log.level", \.logLevel) { log.level = $0 },
+            adopt("resp.max_clients", \.maximumClientCount, adoptClientCount),
+            adopt("storage.eviction_policy", \.evictionPolicy) { policy in
+                // A policy that a client has set for the cluster would override the file again after a restart.
+                guard replica.settings[.evictionPolicy] != nil else {
+                    return replica.store.setEvictionPolicy(policy)
+                }
+                replica.settings.change(
+                    .evictionPolicy, to: policy.number, at: replica.clock.stamp(at: replica.wall))
+            },
+        ]
+        adoptKeySpaceLimits(of: latest)
+        waiting.append(adopt("storage.max_memory_mb", \.memoryLimitInBytes) { try cache.setMemoryLimit($0) })
+        return waiting.compactMap { $0 }
     }
 
     func adoptKeySpaceLimits(of configuration: SidecarConfiguration) {

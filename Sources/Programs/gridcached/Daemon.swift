@@ -162,9 +162,7 @@ struct Daemon {
                         .with("required", options.minimumInitialMemberCount))
             }
         }
-        // The keys of HTTP clients are those of database 0, whatever their bytes are.
-        var cacheOptions = options
-        cache = GridCache(host: node, options: cacheOptions)
+        cache = GridCache(host: node, options: options)
         adoptKeySpaceLimits(of: configuration)
         limitClientBuffers()
     }
@@ -298,9 +296,10 @@ struct Daemon {
 
     /// Handles reload and shutdown orders until the program ends, and returns its exit status.
     private func followOrders() async -> ExitStatus {
+        var applied = LiveSettings(of: configuration)
         for await order in orders {
             switch order {
-            case .reload: reload()
+            case .reload: reload(since: &applied)
             case .end(let ending): return await end(ending)
             }
         }

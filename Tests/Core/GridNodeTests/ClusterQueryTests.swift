@@ -193,15 +193,15 @@ struct ClusterQueryTests {
     func oneMember() throws {
         let cluster = PlaneCluster(4, legacy: [3])
         cluster.wire.stations[2].isDeaf = true
-        let setting = StampedSetting(stamp: 1, value: 7)
+        let setting = StampedSetting(.keyEvents, stamp: 1, value: 7)
 
         let answers = try (1..<4).map {
-            try #require(find(.member(identity($0).node, .keyEvents(setting)), at: 0, of: cluster)).get()
+            try #require(find(.member(identity($0).node, .setting(setting)), at: 0, of: cluster)).get()
                 .answer
         }
 
         #expect(answers == [.adopted, nil, nil])
-        #expect(cluster.replicas.map(\.clients.keyEvents) == [nil, setting, nil, nil])
+        #expect(cluster.replicas.map { $0.settings[.keyEvents] } == [nil, setting, nil, nil])
     }
 
     @Test("A key is drawn wherever the only one is, and none from an empty cluster")

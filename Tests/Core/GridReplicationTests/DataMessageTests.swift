@@ -225,7 +225,7 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         .list(
             KeyListQuestion(placement: 1, part: .all, isThorough: false, place: 0, limit: 1, pattern: nil)),
         .count, .draw(.max), .clientAddress, .syncStatus,
-        .keyEvents(StampedSetting(stamp: .max, value: 0x1040)), .clientReport(clientReport),
+        .setting(StampedSetting(.keyEvents, stamp: .max, value: 0x1040)), .clientReport(clientReport),
     ]
 
     private static let clientReport: ClientReport = {

@@ -43,8 +43,8 @@ package struct Node: ~Copyable, LinkOwner {
         ///
         /// A member that misses another one adds the byte 1, and answers only a peer with the capability for handoff reports.
         static let handoffAnswer: UInt8 = 23
-        /// The selection of keyspace notifications, as a ``GridReplication/StampedSetting``: two numbers of 64 bits.
-        static let keyEvents: UInt8 = 24
+        /// A ``GridReplication/StampedSetting``.
+        static let setting: UInt8 = 24
         /// The ``ForgottenMembers``.
         static let forgotten: UInt8 = 25
         /// Empty, and ignored: the ``AddressCheck`` needs only the handshake.
@@ -353,7 +353,7 @@ package struct Node: ~Copyable, LinkOwner {
                 tombstones.tellPartitionHistory(isAnswer: false, on: link, through: &links, at: now)
             }
             fenceGossip.exchange(of: replica, on: link, through: &links, at: now)
-            settingGossip.tell(replica.clients.keyEvents, on: link, through: &links)
+            settingGossip.tell(replica.settings, on: link, through: &links)
             if replica.forgotten.revision != 0, links.capabilities(of: link).contains(.forgetting) {
                 forgottenGossip.tell(
                     replica.forgotten.revision, kind: MessageKind.forgotten, on: link, through: &links,
@@ -380,8 +380,8 @@ package struct Node: ~Copyable, LinkOwner {
                 &reader, on: link, through: &links, in: membership, during: &handoff, at: now, into: &effects)
         case MessageKind.fences:
             fenceGossip.receive(try reader.readFlushFences(), at: replica, now: now)
-        case MessageKind.keyEvents:
-            replica.clients.adopt(keyEvents: try reader.readStampedSetting())
+        case MessageKind.setting:
+            replica.settings.adopt(try reader.readStampedSetting())
         case MessageKind.forgotten:
             noteForgotten(try ForgottenMembers.read(from: &reader), at: now, into: &effects)
         case MessageKind.progress:

@@ -150,7 +150,8 @@ struct ClusterQueries: ~Copyable {
         case .ask(let member, .snapshots)
         where !ownership.hosts.contains(member) || !rpc.member(member, of: ownership, supports: .snapshots):
             receive(.snapshots([]), for: key, over: &rpc, at: now)
-        case .ask(let member, .keyEvents) where !rpc.member(member, of: ownership, supports: .sharedKeyEvents):
+        case .ask(let member, .setting(let setting))
+        where !rpc.member(member, of: ownership, supports: setting.name.capability):
             finish(key, with: .success(ClusterQueryResults()), into: &rpc.effects)
         case .ask(let member, .clientReport)
         where !rpc.member(member, of: ownership, supports: .clientReports):
@@ -186,7 +187,7 @@ extension MemberQuestion {
         switch self {
         case .list(let question): question.isThorough
         case .draw, .count: true
-        case .clientAddress, .syncStatus, .snapshots, .keyEvents, .load, .clientReport: false
+        case .clientAddress, .syncStatus, .snapshots, .setting, .load, .clientReport: false
         }
     }
 }

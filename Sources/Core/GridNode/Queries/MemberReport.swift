@@ -15,9 +15,9 @@ struct MemberReport {
     let replica: Replica
 
     func answer(_ question: MemberQuestion, at wall: WallTime) -> MemberAnswer {
-        if case .keyEvents(let setting) = question { replica.clients.adopt(keyEvents: setting) }
+        if case .setting(let setting) = question { replica.settings.adopt(setting) }
         return switch question {
-        case .keyEvents: .adopted
+        case .setting: .adopted
         case .clientReport(let report): replica.clients.take(report) != nil ? .adopted : .serves(nil)
         case .list(let list): .listed(page(for: list, at: wall))
         case .count: .counted(replica.store.usage(of: .zero).entryCount)

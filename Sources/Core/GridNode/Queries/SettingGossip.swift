@@ -3,14 +3,22 @@ import GridLink
 import GridReplication
 import GridWire
 
-/// Brings the shared selection of keyspace notifications to members that were cut off, have restarted or join later.
+/// Brings the ``SharedSettings`` to members that were cut off, have restarted or join later.
 ///
-/// When membership gossip arrives on a connection, this node replies with the selection, unless it has sent it on it before.
+/// When membership gossip arrives on a connection, this node replies with each setting, unless it has sent it on it before.
 struct SettingGossip: Sendable {
-    private var told = ToldLinks<StampedSetting>()
+    /// Indexed by the number of a name.
+    private var told = StampedSetting.Name.allCases.map { _ in ToldLinks<StampedSetting>() }
 
-    mutating func tell(_ setting: StampedSetting?, on link: LinkID, through links: inout LinkTable) {
-        guard let setting, links.capabilities(of: link).contains(.sharedKeyEvents) else { return }
-        told.tell(setting, kind: Node.MessageKind.keyEvents, on: link, through: &links) { $0.write(setting) }
+    mutating func tell(_ settings: SharedSettings, on link: LinkID, through links: inout LinkTable) {
+        for name in StampedSetting.Name.allCases {
+            guard let setting = settings[name], links.capabilities(of: link).contains(name.capability) else {
+                continue
+            }
+            told[Int(name.rawValue)].tell(setting, kind: Node.MessageKind.setting, on: link, through: &links)
+            {
+                $0.write(setting)
+            }
+        }
     }
 }

@@ -17,7 +17,7 @@ package import GridWire
 ///     4    nothing                                      flags (8 bits); the placement's fingerprint (64); how many
 ///                                                       slots the member owns, and how many of them are synced
 ///     5    bytes for the snapshot service               bytes
-///     6    a stamp and a value, in 64 bits each         nothing
+///     6    a `StampedSetting`                           nothing
 ///     7    (asked as the two bytes 1 and 7)             a `MemberLoad`
 ///     8    a `ClientReport`                             (answered with tag 6, or with 3 and 0 if it has no use for it)
 private enum Tag {
@@ -27,7 +27,7 @@ private enum Tag {
     static let clientAddress: UInt8 = 3
     static let syncStatus: UInt8 = 4
     static let snapshots: UInt8 = 5
-    static let keyEvents: UInt8 = 6
+    static let setting: UInt8 = 6
     /// In a question this tag follows ``count``; a member of 0.2.0 or earlier skips it and answers the count, so it needs no
     /// capability.
     static let load: UInt8 = 7
@@ -127,8 +127,8 @@ extension WireWriter {
         case .clientReport(let report):
             write(Tag.clientReport)
             write(report)
-        case .keyEvents(let setting):
-            write(Tag.keyEvents)
+        case .setting(let setting):
+            write(Tag.setting)
             write(setting)
         case .load:
             write(Tag.count)
@@ -164,7 +164,7 @@ extension WireWriter {
             write(Tag.load)
             load.write(to: &self)
         case .adopted:
-            write(Tag.keyEvents)
+            write(Tag.setting)
         case .owns(let syncStatus):
             write(Tag.syncStatus)
             syncStatus.write(to: &self)
@@ -197,7 +197,7 @@ extension WireReader {
         case Tag.clientAddress: return .clientAddress
         case Tag.syncStatus: return .syncStatus
         case Tag.clientReport: return .clientReport(try ClientReport.read(from: &self))
-        case Tag.keyEvents: return .keyEvents(try readStampedSetting())
+        case Tag.setting: return .setting(try readStampedSetting())
         case Tag.snapshots:
             return .snapshots(
                 [UInt8](
@@ -218,7 +218,7 @@ extension WireReader {
         case Tag.clientAddress:
             guard try readUInt8() != 0 else { return .serves(nil) }
             return .serves(try readNodeAddress())
-        case Tag.keyEvents: return .adopted
+        case Tag.setting: return .adopted
         case Tag.load: return .load(try MemberLoad(from: &self))
         case Tag.syncStatus: return .owns(try SyncStatus(from: &self))
         case Tag.snapshots:

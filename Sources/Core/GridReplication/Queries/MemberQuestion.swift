@@ -13,8 +13,8 @@ package enum MemberQuestion: Hashable, Sendable {
     /// The member's ``SyncStatus``.
     case syncStatus
     case snapshots([UInt8])
-    /// It is to adopt this selection of keyspace notifications.
-    case keyEvents(StampedSetting)
+    /// It is to adopt this value of a shared setting.
+    case setting(StampedSetting)
     /// Its ``MemberLoad``; a member that is too old for the question answers ``count`` instead.
     case load
     /// Delivers a report; a member that has no use for it answers ``MemberAnswer/serves(_:)``.

@@ -3,6 +3,7 @@ import GridCommands
 import GridDriver
 import GridIdentity
 import GridNode
+import GridReplication
 import GridRuntime
 import GridStore
 
@@ -13,8 +14,9 @@ extension Administration {
         (fixedSettings + limits + observations + encodings.settings).sorted { $0.name < $1.name }
     }
 
-    /// The only setting that applies to the whole cluster, because a subscriber receives the events of every node.
+    /// These two apply to the whole cluster, because a subscriber receives the events of every node, and every owner evicts.
     private static let keyEventsName = "notify-keyspace-events"
+    private static let policyName = "maxmemory-policy"
 
     private var fixedSettings: [ServerSetting] {
         [
@@ -49,7 +51,7 @@ extension Administration {
                 parse: Self.byteCount
             ) { store.adoptMemoryLimit($0) },
             ServerSetting(
-                name: "maxmemory-policy", value: store.evictionPolicy.settingName,
+                name: Self.policyName, value: store.evictionPolicy.settingName,
                 parse: { EvictionPolicy(rawValue: $0.lowercased()) },
                 otherwise: "argument(s) must be one of the following: "
                     + EvictionPolicy.allCases.map(\.rawValue).joined(separator: ", "),
@@ -89,7 +91,7 @@ extension Administration {
                 parse: KeyEventSelection.init(_:),
                 otherwise: "Invalid event class character. Use 'Ag$lshzxeKEtmdn'."
             ) { _ in
-                // Nothing to do here: `shareKeyEvents` applies it, so that concurrent changes have the same order at every member.
+                // Nothing to do here: sharing applies it, so that concurrent changes have the same order at every member.
             },
             ServerSetting(
                 name: "slowlog-log-slower-than", number: Int(slowLog.thresholdInMicroseconds),
@@ -101,7 +103,7 @@ extension Administration {
         ]
     }
 
-    /// Changes settings, and completes when all members have the selection of keyspace notifications and a lower limit is met.
+    /// Changes settings, and completes when all members have the shared ones and a lower limit is met.
     func change(
         _ changes: [AdministrativeAnswer.Setting], on plane: PlaneDriver,
         _ completion: @escaping @Sendable (AdministrativeAnswer) -> Void
@@ -118,10 +120,18 @@ extension Administration {
                 _ = plane.loop.submit { completion(.done) }
             }
         }
-        guard let shared = changes.first(where: { $0.name == Self.keyEventsName }),
-            let selection = KeyEventSelection(shared.value)
-        else { return conclude() }
-        shareKeyEvents(selection, on: plane, conclude)
+        node.share(changes.compactMap(Self.shared), on: plane, conclude)
+    }
+
+    private static func shared(_ change: AdministrativeAnswer.Setting) -> (
+        name: StampedSetting.Name, value: UInt64
+    )? {
+        switch change.name {
+        case keyEventsName: KeyEventSelection(change.value).map { (.keyEvents, UInt64($0.rawValue)) }
+        case policyName:
+            EvictionPolicy(rawValue: change.value.lowercased()).map { (.evictionPolicy, $0.number) }
+        default: nil
+        }
     }
 
     /// Changes all of these settings or none.
@@ -134,7 +144,7 @@ extension Administration {
         }
         var applications: [() -> Void] = []
         // Apply the eviction policy first, so that a lower limit in the same command evicts by the new policy.
-        let isPolicy = { (change: AdministrativeAnswer.Setting) in change.name == "maxmemory-policy" }
+        let isPolicy = { (change: AdministrativeAnswer.Setting) in change.name == Self.policyName }
         for change in changes.filter(isPolicy) + changes.filter({ !isPolicy($0) }) {
             guard let current = settings.first(where: { $0.name == change.name }) else {
                 return .refused("ERR Unknown option or number of arguments for CONFIG SET - '\(change.name)'")

@@ -95,10 +95,9 @@ final class Administration: Sendable {
         case .countPatterns:
             completion(.count(subscribedNames(.pattern).count))
         case .removeAllEntries:
-            completion(flusher.flush())
+            completion(flusher.flush(on: plane))
         case .removeAllEntriesLater(let delay):
-            flusher.flush(after: delay)
-            completion(.done)
+            flusher.flush(after: delay, on: plane) { completion(.done) }
         case .listSettings(let patterns):
             let matching = settings.filter { setting in patterns.contains { $0.matches(setting.name) } }
             completion(.settings(matching.map { .init(name: $0.name, value: $0.value) }))
