@@ -109,7 +109,32 @@ struct LockLifetimeTests {
         #expect(store.heldCount(of: keys) == 3)
     }
 
-    @Test("They go when the store has turned over a few times", arguments: [LockForm.claim, .copy, .counter])
+    @Test(
+        "A claimed lock stays however often the store turns over",
+        arguments: [LockForm.claim, .renewedLongClaim, .replicatedClaim], [100, 2_000])
+    func stayUntilExpiry(form: LockForm, byteCount: Int) throws {
+        for key in keys { try form.write(key, to: store) }
+
+        try store.fill("new", percentage: 900, with: noise(byteCount: byteCount, seed: 1), reading: true)
+
+        #expect(store.heldCount(of: keys) == keys.count)
+        store.checkInvariants()
+    }
+
+    @Test("A flood of conditional writes with long lifetimes is evicted, and spares the locks")
+    func flood() throws {
+        for key in keys { try LockForm.claim.write(key, to: store) }
+        let metadata = EntryMetadata(version: version(1), expiry: start + .seconds(3_600), isClaimed: true)
+
+        for number in 0..<10_000 {
+            try store.merge(noise(byteCount: 500, seed: 1), bytes("added:\(number)"), metadata)
+        }
+
+        #expect(store.heldCount(of: keys) == keys.count && store.statistics.evictionCount > 8_000)
+        store.checkInvariants()
+    }
+
+    @Test("Others go when the store has turned over a few times", arguments: [LockForm.copy, .counter])
     func goInTheEnd(form: LockForm) throws {
         for key in keys { try form.write(key, to: store) }
 

@@ -394,11 +394,11 @@ import Synchronization
     /// Whether the entry is an uncompressed string without a label.
     var isRawValue: Bool { @inline(__always) get { flags == 0 } }
 
-    /// Whether the entry is a raw value of key space 0 and not on probation, so that it needs none of the shard's special counters.
+    /// Whether the entry is a raw value of key space 0 that is neither on probation nor claimed, so that it needs none of the shard's special counters.
     var isOrdinary: Bool {
         @inline(__always) get {
             // Safe even for an empty key, because places are rounded up to 16 bytes and so extend beyond the header.
-            unsafe flags == 0 && !marks.contains(.newcomer)
+            unsafe flags == 0 && marks.rawValue & (Marks.newcomer.rawValue | Marks.claimed.rawValue) == 0
                 && base.load(fromByteOffset: Self.headerByteCount, as: UInt8.self) != KeySpace.firstByte
         }
     }

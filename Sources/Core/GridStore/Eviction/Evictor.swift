@@ -15,8 +15,8 @@ struct MemoryPressure {
 /// promoted or evicted while they exceed their ``ProbationShare``. Then a CLOCK hand passes over the pages: it evicts the entries
 /// that were not used since its last visit, and clears the reference bit of the others. It visits whole pages, and moves the
 /// survivors into other pages, so pages become free for other sizes. Where gaps are many, ``Compaction`` comes first. The cost of
-/// clearing bits is amortised over the uses that set them. Locks and counters get ``Reprieves``, and tag indexes are evicted last (see
-/// ``TagIndexClass``). Entries that the ``EvictionScope`` pins are only ever moved.
+/// clearing bits is amortised over the uses that set them. Counters get ``Reprieves``, and locks and tag indexes are evicted last (see
+/// ``LockClass`` and ``TagIndexClass``). Entries that the ``EvictionScope`` pins are only ever moved.
 ///
 /// Source: Corbató, "A Paging Experiment with the Multics System" (1968), for the hand.
 struct Evictor {
@@ -34,7 +34,7 @@ struct Evictor {
         case slight
         /// Entries that were not used lately, except those on probation, which are handled separately.
         case gentle
-        /// The coldest entries on a page that serves the wanted size class; on other pages, all but tombstones, leases and spared tag indexes.
+        /// The coldest entries on a page that serves the wanted size class; on other pages, all but tombstones, leases, and spared locks and tag indexes.
         case strong
         /// All.
         case extreme
@@ -389,7 +389,8 @@ struct Evictor {
     /// Whether a gentle round of eviction from a key space that is over its limit skips a live value.
     mutating func passesOver(_ entry: Entry, _ table: borrowing EntryTable) -> Bool {
         defer { entry.forgetUse() }
-        return entry.marks.contains(.used) || table.isSparedIndexOfKeySpace(entry)
+        return entry.marks.contains(.used) || table.isSparedLock(entry)
+            || table.isSparedIndexOfKeySpace(entry)
             || reprieves.grant(
                 to: entry,
                 limitInBytes: table.shared.keySpaces[limitOf: entry.keySpace] / table.settings.shardCount)
@@ -469,7 +470,8 @@ struct Evictor {
         _ entry: Entry, at reference: EntryReference, now: WallTime, _ table: inout EntryTable
     ) {
         guard !entry.isExpired(at: now),
-            entry.marks.contains(.used) || table.scope.pins(entry) || table.isSparedIndex(entry)
+            entry.marks.contains(.used) || table.scope.pins(entry) || table.isSparedLock(entry)
+                || table.isSparedIndex(entry)
                 || isReprieved(entry, table)
         else { return dropValue(entry, at: reference, now: now, &table) }
         entry.forgetUse()

@@ -39,9 +39,11 @@ final class TagIndexLedger: Sendable {
 }
 
 extension EntryTable {
-    /// Whether an entry is evicted only as a last resort: a lease, or a tag index within its share.
+    /// Whether an entry is evicted only as a last resort: a lease, or a lock or a tag index within its share.
     @inline(__always)
-    func spares(_ entry: Entry, at now: WallTime) -> Bool { entry.isLeased(at: now) || isSparedIndex(entry) }
+    func spares(_ entry: Entry, at now: WallTime) -> Bool {
+        entry.isLeased(at: now) || isSparedLock(entry) || isSparedIndex(entry)
+    }
 
     /// Whether the entry is a tag index whose class is within its share of the shard or, to allow for a large index, of the store.
     func isSparedIndex(_ entry: Entry) -> Bool {

@@ -19,6 +19,8 @@ struct EntryTable: ~Copyable {
         var labelledCount = 0
         /// The bytes of the places of each ``TagIndexClass``, by its number.
         var tagIndexByteCounts = SIMD8<Int>.zero
+        /// The same for each ``LockClass``.
+        var lockByteCounts = SIMD2<Int>.zero
         /// The counts of expiring values, which include plain values.
         var expiring = ExpiringCounts()
 
@@ -33,6 +35,9 @@ struct EntryTable: ~Copyable {
                 if entry.isLabelled { labelledCount += sign }
             } else if let indexClass = TagIndexClass(of: entry) {
                 tagIndexByteCounts[indexClass.number] += sign * placeByteCount
+            }
+            if let lockClass = LockClass(of: entry) {
+                lockByteCounts[lockClass.rawValue] += sign * placeByteCount
             }
             if entry.expires { expiring.add(sign, to: entry.keySpace) }
             guard entry.marks.contains(.newcomer) else { return }
