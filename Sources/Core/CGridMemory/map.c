@@ -11,7 +11,12 @@
 void *grid_map(size_t byte_count) {
     void *address =
         mmap(NULL, byte_count, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    return address == MAP_FAILED ? NULL : address;
+    if (address == MAP_FAILED) return NULL;
+#if defined(MADV_NOHUGEPAGE)
+    // The kernel would fill the holes of `grid_give_back` again, in order to make huge pages.
+    madvise(address, byte_count, MADV_NOHUGEPAGE);
+#endif
+    return address;
 }
 
 void grid_unmap(void *address, size_t byte_count) {
@@ -20,8 +25,10 @@ void grid_unmap(void *address, size_t byte_count) {
     munmap(address, byte_count);
 }
 
+size_t grid_page_byte_count(void) { return (size_t)sysconf(_SC_PAGESIZE); }
+
 void grid_give_back(void *address, size_t byte_count) {
-    const uintptr_t mask = (uintptr_t)sysconf(_SC_PAGESIZE) - 1;
+    const uintptr_t mask = grid_page_byte_count() - 1;
     const uintptr_t start = ((uintptr_t)address + mask) & ~mask, end = ((uintptr_t)address + byte_count) & ~mask;
     if (start >= end) return;
 #if defined(__linux__)

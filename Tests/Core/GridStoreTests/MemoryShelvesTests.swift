@@ -6,7 +6,7 @@ import Testing
 struct MemoryShelvesTests {
     @Test("Holes that are too small for what is asked for now are a surplus, until they are given back")
     func surplus() {
-        var shelves = MemoryShelves()
+        var shelves = MemoryShelves(systemPageByteCount: 4_096)
         let blocks = (0..<1_024).map { _ in shelves.take(byteCount: 16 << 10) }
         for index in stride(from: 0, to: blocks.count, by: 2) {
             shelves.release(blocks[index], as: .resident)
@@ -19,5 +19,18 @@ struct MemoryShelvesTests {
 
         #expect([beforeLargerOnes, afterLargerOnes, shelves.hasSurplus] == [false, true, false])
         shelves.checkInvariants()
+    }
+
+    @Test("A hole strands up to one page of the system", arguments: [(4_096, 4_096), (65_536, 40_960)])
+    func stranded(pageByteCount: Int, expected: Int) {
+        var shelves = MemoryShelves(systemPageByteCount: pageByteCount)
+        let blocks = (0..<3).map { _ in shelves.take(byteCount: 40_960) }
+        let before = shelves.strandedByteCount
+
+        shelves.release(blocks[1], as: .resident)
+        #expect(shelves.strandedByteCount - before == expected)
+
+        for block in [blocks[0], blocks[2]] { shelves.release(block, as: .resident) }
+        #expect(shelves.strandedByteCount == before)
     }
 }

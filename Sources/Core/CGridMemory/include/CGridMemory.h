@@ -101,6 +101,9 @@ void *grid_map(size_t byte_count);
 /// Gives address space from ``grid_map`` back.
 void grid_unmap(void *address, size_t byte_count);
 
+/// The size of the system's pages.
+size_t grid_page_byte_count(void);
+
 /// Lets the system have the memory of all whole pages in a stretch of ``grid_map``; their content is lost, the addresses stay.
 void grid_give_back(void *address, size_t byte_count);
 

@@ -14,6 +14,8 @@ import Synchronization
 ///
 /// A lowered limit may leave each shard less than the largest value takes. A shard then borrows the room for such a value from the others.
 struct MemoryLimit: ~Copyable, Sendable {
+    private static var toleratedStrandedByteCount: Int { 4 << 20 }
+
     let pool: MemoryPool
     private let shards: [LockedShard]
     private let reserve: MemoryReserve
@@ -72,7 +74,9 @@ struct MemoryLimit: ~Copyable, Sendable {
 
     func setAside(byteCount: Int, at now: WallTime) {
         let digestByteCount = shards.sum { $0.table.digests.byteCount }
-        let wanted = min(byteCount + digestByteCount, limitInBytes / 4)
+        // The allowance beyond the limit covers what pages of 4 KiB strand, but not what larger ones do.
+        let stranded = max(0, pool.strandedByteCount - limitInBytes / 32 - Self.toleratedStrandedByteCount)
+        let wanted = min(byteCount + digestByteCount + stranded, limitInBytes / 4)
         wantedAside.store(wanted, ordering: .relaxed)
         asideByteCount.withLock { aside in
             reserve.add(aside - wanted)

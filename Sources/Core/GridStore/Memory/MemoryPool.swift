@@ -15,7 +15,9 @@ final class MemoryPool: Sendable {
     /// About how many bytes one call returns to the operating system, which takes it a millisecond.
     static let returnedByteCount = 16 << 20
 
-    private let shelves = Locked(MemoryShelves())
+    private let shelves = Locked(MemoryShelves(systemPageByteCount: grid_page_byte_count()))
+
+    var strandedByteCount: Int { shelves.withLock { $0.strandedByteCount } }
 
     deinit {
         shelves.withLock { shelves in

@@ -1,9 +1,10 @@
 /// The blocks of a pool that are free, and where its regions are.
 struct MemoryShelves: ~Copyable {
-    /// From this size on a block has a whole page of the system in it.
-    private static let smallestReturnedByteCount = 8_192
     private static let toleratedByteCount = 1 << 20
 
+    private let systemPageByteCount: Int
+    /// About how much of the free blocks cannot be returned, because it shares a page of the system with a block that is taken.
+    private(set) var strandedByteCount = 0
     private(set) var regions: [MemoryRegion] = []
     /// The free blocks that may still be backed by physical memory; they are used first.
     private var resident = MemoryShelf<MemoryBlock>(largestByteCount: MemoryPool.regionByteCount)
@@ -14,6 +15,11 @@ struct MemoryShelves: ~Copyable {
     /// The peak of `takenByteCount` since there were last no idle blocks.
     private var peakByteCount = 0
 
+    init(systemPageByteCount: Int) { self.systemPageByteCount = systemPageByteCount }
+
+    /// A smaller block is unlikely to contain a whole page of the system.
+    private var smallestReturnedByteCount: Int { systemPageByteCount + 4_096 }
+
     /// Whether idle blocks make the pool larger than it ever had to be: they are too small for what is asked for now.
     var hasSurplus: Bool {
         takenByteCount + idleByteCount > peakByteCount + peakByteCount / 256 + Self.toleratedByteCount
@@ -23,7 +29,7 @@ struct MemoryShelves: ~Copyable {
     mutating func take(byteCount: Int) -> MemoryBlock {
         let block = resident.take(byteCount: byteCount) ?? returned.take(byteCount: byteCount) ?? newRegion()
         let (use, rest) = (block.use, block.byteCount - byteCount)
-        idleByteCount -= Self.idleByteCount(of: block)
+        count(block, by: -1)
         takenByteCount += byteCount
         peakByteCount = max(peakByteCount, takenByteCount)
         block.unpoison(byteCount: byteCount)
@@ -37,11 +43,11 @@ struct MemoryShelves: ~Copyable {
 
     /// Takes the largest block that is worth giving back to the system.
     mutating func takeResident() -> MemoryBlock? {
-        guard let block = resident.takeLargest(notBelow: Self.smallestReturnedByteCount) else {
+        guard let block = resident.takeLargest(notBelow: smallestReturnedByteCount) else {
             peakByteCount = takenByteCount
             return nil
         }
-        idleByteCount -= block.byteCount
+        count(block, by: -1)
         takenByteCount += block.byteCount
         block.set(byteCount: block.byteCount, .taken)
         return block
@@ -69,16 +75,21 @@ struct MemoryShelves: ~Copyable {
     }
 
     private mutating func put(_ block: MemoryBlock) {
-        idleByteCount += Self.idleByteCount(of: block)
+        count(block, by: 1)
         if block.use == .resident { resident.insert(block) } else { returned.insert(block) }
     }
 
     private mutating func withdraw(_ block: MemoryBlock) {
-        idleByteCount -= Self.idleByteCount(of: block)
+        count(block, by: -1)
         if block.use == .resident { resident.remove(block) } else { returned.remove(block) }
     }
 
-    private static func idleByteCount(of block: MemoryBlock) -> Int {
+    private mutating func count(_ block: MemoryBlock, by sign: Int) {
+        idleByteCount += sign * idleByteCount(of: block)
+        strandedByteCount += sign * min(block.byteCount, systemPageByteCount)
+    }
+
+    private func idleByteCount(of block: MemoryBlock) -> Int {
         block.use == .resident && block.byteCount >= smallestReturnedByteCount ? block.byteCount : 0
     }
 
@@ -87,6 +98,7 @@ struct MemoryShelves: ~Copyable {
         let region = MemoryRegion(byteCount: MemoryPool.regionByteCount)
         regions.append(region)
         region.firstBlock.set(byteCount: MemoryPool.regionByteCount - MemoryBlock.granuleByteCount, .returned)
+        count(region.firstBlock, by: 1)
         return region.firstBlock
     }
 
@@ -99,7 +111,7 @@ struct MemoryShelves: ~Copyable {
             while block.byteCount > 0 {
                 sum += block.byteCount
                 taken += block.isFree ? 0 : block.byteCount
-                idle += Self.idleByteCount(of: block)
+                idle += idleByteCount(of: block)
                 let following = block.following
                 precondition(
                     following.preceding?.address == block.address, "a block does not know its neighbour")
