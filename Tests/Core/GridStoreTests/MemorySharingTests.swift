@@ -32,6 +32,25 @@ struct MemorySharingTests {
         store.checkInvariants()
     }
 
+    @Test(
+        "New keys with one hash tag displace the old unread entries of other shards, not each other",
+        arguments: [100, 1_000, 5_000], [150, 400])
+    func burst(byteCount: Int, oldPercentage: Int) throws {
+        let store = makeStore(memoryLimitInBytes: 4 << 20, shardCount: 8, maximumValueByteCount: 10_000)
+        let (value, capacity) = (noise(byteCount: byteCount, seed: 1), (4 << 20) / (byteCount + 60))
+        for number in 0..<capacity * oldPercentage / 100 {
+            try store.put(value, bytes("old:\(number)"), version(0))
+        }
+        let keys = (0..<capacity / 4).map { Self.key("a", $0) }
+
+        for key in keys {
+            try store.merge(value, key, EntryMetadata(version: version(60_000)), at: start + .seconds(60))
+        }
+
+        #expect(keys.count { store.metadata($0) == nil } <= keys.count / 100 + 32)
+        store.checkInvariants()
+    }
+
     @Test("A shard that has lost its memory gets it back when its keys are in demand")
     func returningDemand() throws {
         let store = makeStore(memoryLimitInBytes: 2 << 20, shardCount: 2, maximumValueByteCount: 10_000)

@@ -80,6 +80,10 @@ struct Evictor {
     /// The page at which the removal of flushed entries goes on.
     private var flushedPageNumber = 0
 
+    /// When the latest victim that was never used had been written; `nil` before the first.
+    private var unreadVictimTime: WallTime?
+    private var victimPageNumber: Int?
+
     /// The bytes of the budget that the evictor uses.
     var byteCount: Int { probation.byteCount }
 
@@ -96,7 +100,7 @@ struct Evictor {
     /// Resets the evictor after all entries were removed; the statistics are kept.
     mutating func removeAll() {
         handPageNumber = 0
-        isInFirstRound = true
+        (isInFirstRound, unreadVictimTime) = (true, nil)
         unqueuedHandPageNumber = 0
         tombstoneHandPageNumber = 0
         probation = Probation()
@@ -157,16 +161,27 @@ struct Evictor {
         return true
     }
 
-    /// Finds memory for a write; with pinned entries the write was admitted, so the shard overdraws if it cannot evict enough.
+    /// Finds memory for a write.
+    ///
+    /// The shard overdraws instead of evicting if another one has much older unread entries. With pinned entries the write was
+    /// admitted, so it also overdraws if it cannot evict enough.
     private mutating func secure(_ need: MemoryNeed, at now: WallTime, _ table: inout EntryTable) -> Bool {
-        if evict(for: need, at: now, &table) { return true }
-        guard table.scope != .allKeys else { return false }
         let byteCount = if case .bytes(let byteCount) = need { byteCount } else { table.arena.pageByteCount }
-        return table.budget.overdraw(for: table.arena.cost(ofPage: byteCount))
+        let (cost, reserve) = (table.arena.cost(ofPage: byteCount), table.shared.reserve)
+        if let unreadVictimTime, reserve.hasUnread(muchOlderThan: unreadVictimTime, at: now),
+            !isMet(need, &table)
+        {
+            reserve.oweUnread()
+            if table.budget.overdraw(for: cost) { return true }
+        }
+        return evict(for: need, at: now, &table)
+            || table.scope != .allKeys && table.budget.overdraw(for: cost)
     }
 
-    /// Evicts until `need` can be met; returns whether it can.
-    mutating func evict(for need: MemoryNeed, at wall: WallTime, _ table: inout EntryTable) -> Bool {
+    /// Evicts until `need` can be met, with `isOfUnread` only entries that were never used; returns whether it can.
+    mutating func evict(
+        for need: MemoryNeed, isOfUnread: Bool = false, at wall: WallTime, _ table: inout EntryTable
+    ) -> Bool {
         if isMet(need, &table) { return true }
         let now = sweptAt.map { min(wall, $0 + Self.longestSweepInterval) } ?? wall
         if !probation.suits(limitInBytes: table.budget.reachableLimitInBytes), table.hasEvictableValues {
@@ -174,7 +189,39 @@ struct Evictor {
         }
         table.directory.evictions.resize(forEntryCount: table.liveEntryCount)
         share.adapt(to: table.directory.evictions.takeMisses(), entryCount: table.liveEntryCount)
-        return makeRoom(for: need, at: now, &table)
+        return isOfUnread ? dropUnread(for: need, at: now, &table) : makeRoom(for: need, at: now, &table)
+    }
+
+    /// About when the unread entries that would be evicted next were written; `nil` if there are none.
+    func unreadTime(in table: borrowing EntryTable) -> WallTime? {
+        guard isInFirstRound || table.sums.probationByteCount > 0, table.hasEvictableValues else {
+            return nil
+        }
+        return unreadVictimTime ?? WallTime(milliseconds: 0)
+    }
+
+    private mutating func dropUnread(for need: MemoryNeed, at now: WallTime, _ table: inout EntryTable)
+        -> Bool
+    {
+        let formerCount = counts.evictionCount
+        var visitedCount = 0
+        reprieveCount = 0
+        while visitedCount < Self.gentleEntryCount, unreadTime(in: table) != nil {
+            if closeGaps(for: need, &table) || isMet(need, &table) { return true }
+            visitedCount +=
+                1
+                + (isInFirstRound
+                    ? visitNextPage(.gentle, for: need, at: now, &table) : judgeNewcomers(at: now, &table))
+            // Newcomers lie scattered, and only a whole page is of use to another shard.
+            if let number = victimPageNumber.take(), number < table.arena.pageCount, !isMet(need, &table),
+                table.arena.pages[number].use != .mixed
+            {
+                evacuate(page: number, &table)
+            }
+        }
+        // A shard that has found nothing must not be asked again at once.
+        if counts.evictionCount == formerCount { unreadVictimTime = now }
+        return isMet(need, &table)
     }
 
     /// Looks at a few thousand entries, or at pages worth twice the need if that is more, except when tombstones
@@ -320,7 +367,11 @@ struct Evictor {
         let fingerprint = table.fingerprint(of: entry)
         if probation.isActive, !entry.isTombstone, !entry.isExpired(at: now) {
             let isNewcomer = isInFirstRound || entry.marks.contains(.newcomer)
-            if isNewcomer { probation.remember(fingerprint.hash) }
+            if isNewcomer {
+                probation.remember(fingerprint.hash)
+                unreadVictimTime = entry.version.timestamp.wall
+                victimPageNumber = table.arena.pageNumber(of: reference)
+            }
             table.directory.evictions.noteEviction(ofKey: fingerprint.hash, wasNewcomer: isNewcomer)
         }
         table.remove(reference, fingerprint)

@@ -6,7 +6,8 @@ import Synchronization
 ///
 /// A shard takes memory from the reserve a page at a time, and each sweep returns its unused memory. When the reserve is empty, a
 /// shard evicts within its own memory, and after each sweep round the shard with the highest eviction rate gets a few pages of
-/// another shard. So entries stay about as long as if all shards were one.
+/// another shard. That is too slow for a burst of keys with one hash tag. So a shard whose unread victims are much younger than
+/// another's takes that one's memory at once. Entries thus stay about as long as if all shards were one.
 ///
 /// No memory is held back for a shard. Up to its guarantee, which has room for the largest value, a shard overdraws an empty reserve instead
 /// of evicting. The writer repays the overdraft from other shards after unlocking its own. A shard with pinned entries also overdraws beyond
@@ -98,6 +99,7 @@ struct MemoryLimit: ~Copyable, Sendable {
     @inline(never)
     private func repay(at now: WallTime) {
         var debt = reserve.takeOverdraft()
+        if reserve.takeOwedUnread() { collectUnread(&debt, at: now) }
         // A shard that repaid its own loan would evict the entry that it has borrowed for.
         let borrowers = shards.filter { shard in shard.withLock { takeLoan(of: &$0) } }.map(\.number)
         func kept(_ byteCount: Int, by shard: inout Shard) -> Int {
@@ -115,6 +117,27 @@ struct MemoryLimit: ~Copyable, Sendable {
         // Large tables can make the guarantees add up to more than the limit.
         collect(&debt, at: now) { _ in 0 }
         if debt > 0 { reserve.noteUnpaid(debt) }
+    }
+
+    /// Pays off `debt` with the oldest unread entries; it takes a whole step, which serves the next writes too.
+    private func collectUnread(_ debt: inout Int, at now: WallTime) {
+        for _ in shards.indices {
+            guard let giver = findOldestUnread(), min(debt, -reserve.byteCount) > 0 else { return }
+            debt -= giver.withLock {
+                $0.approach(limitInBytes: $0.table.keptLimitInBytes, isOfUnread: true, at: now)
+            }
+        }
+    }
+
+    /// Returns the shard with the oldest unread entries, and tells the others their age.
+    @discardableResult
+    private func findOldestUnread() -> LockedShard? {
+        let oldest = shards.compactMap { shard in
+            shard.withLock { $0.unreadTime }.map { (shard: shard, time: $0) }
+        }
+        .min { $0.time < $1.time }
+        reserve.noteOldestUnread(oldest?.time)
+        return oldest?.shard
     }
 
     /// Whether a shard has borrowed; the loan stays noted if its overdraft is left to a later call.
@@ -161,6 +184,7 @@ struct MemoryLimit: ~Copyable, Sendable {
 
     /// Moves a little memory to the shard with the highest eviction rate, from a shard with less than half that rate.
     func exchange(at now: WallTime) {
+        findOldestUnread()
         let pressures = shards.map { shard in shard.withLock { $0.takePressure() } }
         var taker = 0
         for index in shards.indices where pressures[index].evictionRate > pressures[taker].evictionRate {

@@ -1,3 +1,4 @@
+import GridDeterminism
 import Synchronization
 
 /// The part of a store's memory limit that no shard has at the moment.
@@ -9,6 +10,27 @@ final class MemoryReserve: Sendable {
     private let overdraft = Atomic<Int>(0)
     /// The overdrawn bytes that could not be repaid since the reserve was last seen to be non-negative.
     private let unpaid = Atomic<Int>(0)
+
+    /// When the oldest unread entries that a shard can spare were written, in milliseconds.
+    private let oldestUnread = Atomic<UInt64>(0)
+    private let owesUnread = Atomic(false)
+
+    /// Whether some shard can spare unread entries that are more than twice as old as one written at `time`.
+    func hasUnread(muchOlderThan time: WallTime, at now: WallTime) -> Bool {
+        let oldest = oldestUnread.load(ordering: .relaxed)
+        // The constant keeps the resolution of the clock from deciding.
+        return oldest < time.milliseconds
+            && .milliseconds(time.milliseconds - oldest) > now.elapsed(since: time) + .milliseconds(10)
+    }
+
+    func noteOldestUnread(_ time: WallTime?) {
+        oldestUnread.store(time?.milliseconds ?? .max, ordering: .relaxed)
+    }
+
+    /// Notes that the next overdraft is to be repaid with the oldest unread entries.
+    func oweUnread() { owesUnread.store(true, ordering: .relaxed) }
+
+    func takeOwedUnread() -> Bool { owesUnread.exchange(false, ordering: .relaxed) }
 
     /// By how much the store exceeds its limit because nothing more could be evicted.
     var shortfall: Int { min(unpaid.load(ordering: .relaxed), max(0, -byteCount)) }

@@ -459,6 +459,9 @@ struct Shard: ~Copyable {
         evictor.takePressure(liveEntryCount: table.liveEntryCount)
     }
 
+    /// About when the oldest unread entries that the shard can spare were written.
+    var unreadTime: WallTime? { table.spareByteCount > 0 ? evictor.unreadTime(in: table) : nil }
+
     /// Gives up a little memory, from unused entries only unless the receiving shard has many ghost hits; returns how much.
     mutating func giveMemory(isRegretted: Bool, at now: WallTime) -> Int {
         let byteCount = min(table.spareByteCount, sharedStepByteCount)
@@ -471,7 +474,7 @@ struct Shard: ~Copyable {
     }
 
     /// Comes closer to a lower limit, evicting if need be; returns by how much, which is zero when it can do no more.
-    mutating func approach(limitInBytes target: Int, at now: WallTime) -> Int {
+    mutating func approach(limitInBytes target: Int, isOfUnread: Bool = false, at now: WallTime) -> Int {
         let limit = table.budget.limitInBytes
         let step = min(limit - max(target, table.fixedByteCount + evictor.byteCount), sharedStepByteCount)
         guard step > 0 else { return 0 }
@@ -479,7 +482,7 @@ struct Shard: ~Copyable {
         table.renewGuarantee(atMost: limit - step)
         defer { table.renewGuarantee() }
         // What was freed is given up even if it is less than a step.
-        _ = evictor.evict(for: .bytes(step), at: now, &table)
+        _ = evictor.evict(for: .bytes(step), isOfUnread: isOfUnread, at: now, &table)
         table.budget.release(downTo: limit - step)
         return max(0, limit - table.budget.limitInBytes)
     }
