@@ -32,7 +32,7 @@ package final class Replica: Sendable {
     package let snapshots: SnapshotHooks
     package let changedKeys = ChangedKeys()
     package let clients = ClientService()
-    package let settings: SharedSettings
+    package let settings: ClientSettings
     package let publications: PublicationQueue
     package let inbox = MessageInbox()
     package let program = HostProgram()
@@ -91,7 +91,7 @@ package final class Replica: Sendable {
         tags = TagKeeper(store: store, clock: clock, waits: waits, changeWatch: changeWatch)
         changeLog = ChangeLog(
             for: audience, clock: clock, origin: origin, memoryLimitInBytes: store.memoryLimitInBytes)
-        (snapshots, settings) = (SnapshotHooks(store: store), SharedSettings(for: store))
+        (snapshots, settings) = (SnapshotHooks(store: store), ClientSettings(for: store))
         publications = PublicationQueue(of: node, memoryLimitInBytes: store.memoryLimitInBytes)
         historyCheck = HistoryCheck(gracePeriod: store.configuration.tombstoneGracePeriod)
         forgotten = ForgottenMembers(gracePeriod: store.configuration.tombstoneGracePeriod)

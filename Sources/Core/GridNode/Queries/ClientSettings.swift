@@ -6,7 +6,7 @@ package import GridVersioning
 /// The settings that clients have changed for the whole cluster; usable from any thread.
 ///
 /// A member keeps and passes on those that it has no use for, too.
-package final class SharedSettings: Sendable {
+package final class ClientSettings: Sendable {
     private struct Entry {
         var setting: StampedSetting?
         var observer: (@Sendable (UInt64) -> Void)?
