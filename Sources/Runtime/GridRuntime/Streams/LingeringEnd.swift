@@ -1,5 +1,4 @@
-import GridDeterminism
-import GridRuntime
+private import GridDeterminism
 
 /// Ends a connection in such a way that the client can read the last reply.
 ///
@@ -8,7 +7,7 @@ import GridRuntime
 /// does not close is disconnected at a limit of time or of bytes.
 ///
 /// Confined to the thread of the stream's loop. It lives as long as the stream is open.
-final class LingeringEnd {
+package final class LingeringEnd {
     /// How long a client has to read its last reply and to close; it starts anew while the client works off a backlog.
     static let timeout = Duration.seconds(5)
     /// How many more bytes a client may send meanwhile.
@@ -27,7 +26,7 @@ final class LingeringEnd {
     ///
     /// `onEnded` is called once, when the connection is over.
     @discardableResult
-    static func begin(_ stream: TCPStream, after reply: [UInt8], onEnded: @escaping () -> Void)
+    package static func begin(_ stream: TCPStream, after reply: [UInt8], onEnded: @escaping () -> Void)
         -> LingeringEnd
     {
         let end = LingeringEnd(stream, onEnded: onEnded)
@@ -76,7 +75,7 @@ final class LingeringEnd {
     }
 
     /// Ends the connection at once.
-    func cutOff() {
+    package func cutOff() {
         stream.close()
         // `close()` does not call `onClosed`.
         finish()
