@@ -168,6 +168,11 @@ int cgrid_socket_waiting_byte_count(int descriptor) {
     return ioctl(descriptor, FIONREAD, &count) ? 0 : count;
 }
 
+int cgrid_socket_has_waiting_connection(int descriptor) {
+    struct pollfd asked = {.fd = descriptor, .events = POLLIN};
+    return poll(&asked, 1, 0) > 0;
+}
+
 int64_t cgrid_socket_silent_milliseconds(int descriptor) {
 #ifdef __linux__
     struct tcp_info info;

@@ -8,7 +8,9 @@ import GridRuntime
 final class HTTPEntrance: @unchecked Sendable {
     // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, as the listener checks.
 
-    private static let reviewInterval = Duration.seconds(1)
+    private static let reviewInterval = Duration.milliseconds(500)
+    /// At the limit, a connection that has been stuck for so long makes room for one that waits, which may be a probe.
+    private static let longestStuckTime = Duration.milliseconds(1_500)
     /// The limit on the input of all relays that is in quarantine.
     private static let maximumHeldByteCount = 16 << 20
 
@@ -17,6 +19,7 @@ final class HTTPEntrance: @unchecked Sendable {
     private let loop: EventLoop
     private let maximumCount: Int
     private var relays: [HTTPRelay] = []
+    private var reviewedAt = Instant.zero
     private weak var stalls: StallAlarm?
 
     init(_ listener: TCPListener, to library: HTTPLibrary, on loop: EventLoop, maximumCount: Int) {
@@ -36,6 +39,8 @@ final class HTTPEntrance: @unchecked Sendable {
         let timer = LoopTimer(on: loop)
         timer.onFire = { [self, unowned timer] in
             for relay in relays { relay.review(at: loop.now) }
+            reviewedAt = loop.now
+            makeRoom()
             // The library has to learn of the connections that were shut down at their deadline.
             library.wake()
             timer.arm(at: loop.now + Self.reviewInterval)
@@ -75,5 +80,13 @@ final class HTTPEntrance: @unchecked Sendable {
         if stalls?.findsOldInput(inAccepted: client) == true { relay.beginQuarantine() }
         relays.append(relay)
         listener.isPaused = relays.count >= maximumCount
+        makeRoom()
+    }
+
+    private func makeRoom() {
+        guard listener.isPaused, let stuck = relays.min(by: { $0.stuckSince < $1.stuckSince }),
+            stuck.stuckSince + Self.longestStuckTime <= reviewedAt, listener.hasWaitingConnection
+        else { return }
+        stuck.close()
     }
 }

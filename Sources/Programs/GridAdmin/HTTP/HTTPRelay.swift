@@ -14,6 +14,9 @@ final class HTTPRelay {
     /// How long a client may leave the last bytes unread after the server has closed the connection.
     private static let lingerTime = Duration.seconds(10)
 
+    /// A client that has sent something within this time may be within an upload.
+    private static let uploadPause = Duration.milliseconds(500)
+
     private let client: TCPStream
     private let server: TCPStream
     /// The library's end of `server`.
@@ -24,8 +27,10 @@ final class HTTPRelay {
     private(set) var heldInput: [UInt8] = []
     private var isReceiving = false
     private var hasPassedEndOn = false
-    /// How many bytes had been passed on at the last progress, and when that was.
+    /// How many bytes had been passed on when the server last had nothing left to wait for, and when that was.
     private var progress: (byteCount: Int, at: Instant)
+    private var receivedAt = Instant.zero
+    private var lingering: LingeringEnd?
 
     init(between client: TCPStream, and server: TCPStream, _ descriptor: Int32, at entrance: HTTPEntrance) {
         self.descriptor = descriptor
@@ -41,8 +46,8 @@ final class HTTPRelay {
             entrance.library.wake()
         }
         server.onSent = { _ in entrance.library.wake() }
-        server.onInputEnded = { client.closeAfterFlush() }
-        server.onDrained = { [self] in if quarantine == nil { client.resumeReading() } }
+        server.onInputEnded = { [self] in endClient() }
+        server.onDrained = { [self] in if quarantine == nil, lingering == nil { client.resumeReading() } }
         (client.lowWaterMark, server.lowWaterMark) = (Self.windowByteCount, 0)
     }
 
@@ -50,7 +55,8 @@ final class HTTPRelay {
     var hasClientClosed: Bool { client.hasPeerClosed }
 
     func doubtInput(after stall: Stall) {
-        if isReceiving || client.hasWaitingInput, stall.hasAged(inputAfter: client.silence) {
+        if lingering == nil, isReceiving || client.hasWaitingInput, stall.hasAged(inputAfter: client.silence)
+        {
             beginQuarantine()
         }
     }
@@ -68,7 +74,8 @@ final class HTTPRelay {
 
     /// Passes the end of the client's input on, once the library has answered all that came before.
     func passEndOn() {
-        guard client.hasInputEnded, !hasPassedEndOn, quarantine == nil, server.queuedByteCount == 0,
+        guard client.hasInputEnded, !hasPassedEndOn, lingering == nil, quarantine == nil,
+            server.queuedByteCount == 0,
             entrance.library.isIdle(descriptor)
         else { return }
         hasPassedEndOn = true
@@ -77,15 +84,29 @@ final class HTTPRelay {
 
     /// Closes the connection if the server has, and the client does not take the rest.
     func review(at now: Instant) {
-        if client.dequeuedByteCount != progress.byteCount || !server.hasPeerClosed {
+        if client.dequeuedByteCount != progress.byteCount || client.queuedByteCount == 0 && lingering == nil {
             progress = (client.dequeuedByteCount, now)
-        } else if now >= progress.at + Self.lingerTime {
+        } else if now >= progress.at + Self.lingerTime, lingering == nil, server.hasPeerClosed {
+            close()
+        }
+    }
+
+    /// Since when the client has neither read what waits for it nor closed a connection that is over, as of the last review.
+    var stuckSince: Instant { progress.at }
+
+    /// The server closes a connection whose upload it has refused, and a reset would keep the client from reading why.
+    private func endClient() {
+        let mayUpload = client.hasWaitingInput || client.loop.now < receivedAt + Self.uploadPause
+        guard mayUpload, !client.hasInputEnded, quarantine == nil else { return client.closeAfterFlush() }
+        server.close()
+        lingering = LingeringEnd.begin(client, after: []) { [self] in
+            lingering = nil
             close()
         }
     }
 
     private func receive(_ bytes: Span<UInt8>) {
-        isReceiving = true
+        (isReceiving, receivedAt) = (true, client.loop.now)
         entrance.checkForStall()
         isReceiving = false
         guard let quarantine else {
@@ -98,7 +119,8 @@ final class HTTPRelay {
         if quarantine.isFull || entrance.holdsMuchInput { client.pauseReading() }
     }
 
-    private func close() {
+    func close() {
+        if let lingering { return lingering.cutOff() }
         quarantine.take()?.cancel()
         client.close()
         server.close()

@@ -127,6 +127,11 @@ int cgrid_socket_has_peer_closed(int descriptor);
 // A shim because ioctl takes a variable number of arguments.
 int cgrid_socket_waiting_byte_count(int descriptor);
 
+// Whether a connection waits in the backlog of a listening socket.
+//
+// A shim because Swift does not import poll without the whole C library.
+int cgrid_socket_has_waiting_connection(int descriptor);
+
 // How many milliseconds ago a TCP socket last received data; -1 for another socket, or if the system does not tell.
 //
 // A shim because TCP_INFO exists on Linux only.

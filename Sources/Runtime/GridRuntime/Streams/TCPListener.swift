@@ -40,6 +40,11 @@ package import GridIdentity
         didSet { if isPaused != oldValue, polledDescriptor != nil { watch() } }
     }
 
+    /// Whether the kernel's backlog has a connection; ask on the loop.
+    package var hasWaitingConnection: Bool {
+        polledDescriptor.map { cgrid_socket_has_waiting_connection($0) != 0 } ?? false
+    }
+
     private let descriptor: OwnedDescriptor
     /// The file of a Unix socket, until it is removed.
     private var path: String?
