@@ -54,6 +54,9 @@ package struct CommandSession: ~Copyable {
     /// The outboxes that have gained changes to send, and that the driver has yet to wake.
     package var wokenOutboxes: [Outbox] = []
 
+    /// Whether no reply reaches the client any more, so that its reads are skipped.
+    package var isUnheard = false
+
     /// How many commands the client has sent, those with errors included.
     package internal(set) var commandCount: UInt64 = 0
 
@@ -157,6 +160,7 @@ package struct CommandSession: ~Copyable {
                 return .deliverOutput
             }
             if !pipeline.isEmpty, followUp == nil {
+                if _slowPath(isUnheard) { pipeline.dropReads() }
                 // Requests wait for the input, because it may contain their followers, unless their chain is full.
                 if parser.isDrained ? pipeline.findRequest() : pipeline.findFullChain() { return .dispatch }
                 if pipeline.hasReply {
@@ -190,11 +194,11 @@ package struct CommandSession: ~Copyable {
                 guard slice.hasTime(afterCommands: commandCount, since: now) else {
                     return pipeline.nextWait()
                 }
-                if let replica, takeShortRequests(by: replica, at: now) { continue }
+                if let replica, !isUnheard, takeShortRequests(by: replica, at: now) { continue }
             }
             do throws(RESPProtocolError) {
                 guard try parser.nextRequest() else {
-                    if parser.isDrained, pipeline.isEmpty { directByteCount = plainByteCount }
+                    if parser.isDrained, pipeline.isEmpty, !isUnheard { directByteCount = plainByteCount }
                     pipeline.endBurst()
                     slice.rest()
                     return pipeline.nextWait()
@@ -207,7 +211,11 @@ package struct CommandSession: ~Copyable {
                 phase = .closing
                 continue
             }
-
+            if _slowPath(isUnheard), !client.transaction.isQueueing,
+                table.specification(of: parser.request)?.flags.contains(.readsOnly) == true
+            {
+                continue
+            }
             if let replica,
                 pipeline.take(from: parser, for: &client, at: replica, tally, now, waking: &wokenOutboxes)
             {

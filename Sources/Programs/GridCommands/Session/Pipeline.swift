@@ -368,6 +368,18 @@ struct Pipeline: Sendable {
             bytes.extracting(step.operand.lowerBound - offset..<step.operand.upperBound - offset), ticket)
     }
 
+    /// Ends the reads that could begin without making them, because nobody can get their replies.
+    @inline(never)
+    mutating func dropReads() {
+        for index in firstStep..<steps.count where steps[index].state == .ready && !steps[index].isUpdate {
+            if case .read = steps[index].request.action {
+            } else {
+                answers[index] = .failed(.interrupted(writes: false))
+            }
+            finish(index)
+        }
+    }
+
     /// Takes the answer to a request; returns whether there is now a request to begin or a reply to write.
     mutating func receive(_ answer: consuming CacheAnswer, for ticket: Int) -> Bool {
         let (index, byteCount) = (ticket - firstTicket, answer.valueByteCount)

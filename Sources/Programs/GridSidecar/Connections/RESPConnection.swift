@@ -372,6 +372,7 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         isAdvancing = true
         defer { if !session.wokenOutboxes.isEmpty { wakeOutboxes() } }
         followBudget()
+        if _slowPath(stream.isOutputLost) { session.isUnheard = true }
         var needsNothing = false
         while !needsNothing, !isAwaitingDrain || holdsLocks, !session.isAwaitingAnswer {
             if tracking != nil, !session.isWithinCommand { pushInvalidations() }

@@ -56,6 +56,9 @@ package final class TCPStream: @unchecked Sendable {
     /// Whether ``onInputEnded`` has been called.
     package private(set) var hasInputEnded = false
 
+    /// Whether the peer has reset a stream that outlives it, so that no further output arrives.
+    @safe @exclusivity(unchecked) package private(set) var isOutputLost = false
+
     /// The connection's share of the per-address connection limit, which is released when the connection ends.
     package var place: ConnectionAllowance.Place?
 
@@ -319,6 +322,7 @@ extension TCPStream: LoopHandleOwner, LoopStream {
         guard outlivesPeer else { return end(error) }
         pauseReading()
         hasInputEnded = true
+        if error != nil { isOutputLost = true }
         onInputEnded?()
     }
 
@@ -415,7 +419,9 @@ extension TCPStream {
     func fail(_ code: SystemErrorCode) { outputFailed(by: error(for: code)) }
 
     func outputFailed(by error: SocketError) {
-        if outlivesPeer { output.removeAll(returningTo: &loop.outputBuffers) } else { end(error) }
+        guard outlivesPeer else { return end(error) }
+        output.removeAll(returningTo: &loop.outputBuffers)
+        isOutputLost = true
     }
 
     private func error(for code: SystemErrorCode) -> SocketError {
