@@ -16,12 +16,13 @@ extension ClientState {
         for permissions in user.permissions where permissions.cover(command, in: request) {
             coversCommand = true
             let hasKeys = command.keys.indices(in: request).allSatisfy {
-                permissions.cover(key: request.bytes(at: $0), for: KeyAccess(of: request, as: command))
+                permissions.cover(
+                    key: request.bytes(at: $0), for: KeyAccess(of: request, at: $0, as: command))
             }
             guard hasKeys, !command.flags.contains(.writesAnyKey) || permissions.coverAllKeys(for: .write)
             else { continue }
             coversKeys = true
-            if request.channels(of: command).allSatisfy(permissions.cover(channel:)) { return }
+            if request.topics(of: command).allSatisfy(permissions.cover) { return }
         }
         guard coversCommand else {
             throw CommandError(
@@ -44,10 +45,11 @@ extension ClientState {
 
 extension RESPRequest {
     /// The channels or patterns that a command subscribes or publishes to.
-    fileprivate func channels(of command: CommandSpecification) -> [[UInt8]] {
+    fileprivate func topics(of command: CommandSpecification) -> [Topic] {
         switch command.name {
-        case "subscribe", "psubscribe", "ssubscribe": bytes(from: 1)
-        case "publish", "spublish": [bytes(at: 1)]
+        case "subscribe", "ssubscribe": bytes(from: 1).map { Topic(.channel, $0) }
+        case "psubscribe": bytes(from: 1).map { Topic(.pattern, $0) }
+        case "publish", "spublish": [Topic(.channel, bytes(at: 1))]
         default: []
         }
     }

@@ -8,28 +8,47 @@ struct KeyAccess: OptionSet, Hashable, Sendable {
 
     /// Commands that write and return nothing of a value; any other that writes also needs the right to read.
     private static let blindWrites: Set<String> = [
-        "append", "del", "expire", "expireat", "hdel", "hexpire", "hexpireat", "hmset", "hpersist",
-        "hpexpire", "hpexpireat", "hset", "hsetex", "hsetnx", "linsert", "lpush",
-        "lpushx",
-        "lrem", "lset", "ltrim", "mset", "msetex", "msetnx", "persist", "pexpire", "pexpireat", "psetex",
-        "restore",
+        "append", "del", "delifeq", "expire", "expireat", "hdel", "hexpire", "hexpireat", "hmset", "hpersist",
+        "hpexpire", "hpexpireat", "hset", "hsetex", "hsetnx", "linsert", "lpush", "lpushx", "lrem", "lset",
+        "ltrim", "mset", "msetex", "msetnx", "persist", "pexpire", "pexpireat", "psetex", "restore",
         "restore-asking", "rpush", "rpushx", "sadd", "setex", "setnx", "setrange", "srem", "unlink", "zrem",
-        "zremrangebylex",
-        "zremrangebyrank", "zremrangebyscore",
+        "zremrangebylex", "zremrangebyrank", "zremrangebyscore",
+    ]
+
+    /// Commands that see only whether something exists or how large it is, which either right permits.
+    private static let inspections: Set<String> = [
+        "exists", "hexists", "hlen", "hstrlen", "llen", "memory|usage", "object|encoding", "object|freq",
+        "object|idletime", "object|refcount", "scard", "sismember", "strlen", "touch", "type", "watch",
+        "zcard",
     ]
 }
 
 extension KeyAccess {
-    init(of request: RESPRequest, as command: CommandSpecification) {
-        if command.flags.contains(.readsOnly) || command.name == "watch" {
-            self = .read
-        } else if command.name == "set" {
+    /// The access to the key at `index` of the arguments.
+    ///
+    /// Source: the key specifications of Valkey 9. It also permits `ZADD INCR` without the right to read, and `HGETEX` without that to write.
+    init(of request: RESPRequest, at index: Int, as command: CommandSpecification) {
+        func has(_ keyword: StaticString) -> Bool {
+            (0..<request.count).dropFirst(2).contains { request.isKeyword(keyword, at: $0) }
+        }
+        switch command.name {
+        case "set":
             let readsValue = (0..<request.count).dropFirst(3).contains {
                 request.isKeyword("GET", at: $0) || ValueCondition(request, at: $0) != nil
             }
             self = readsValue ? .all : .write
-        } else {
-            self = Self.blindWrites.contains(command.name) ? .write : .all
+        case "zadd": self = has("INCR") ? .all : .write
+        case "bitfield": self = has("SET") || has("INCRBY") ? .all : .read
+        case "copy", "sort": self = index == 1 ? .read : .write
+        case "bitop": self = index == 2 ? .write : .read
+        case "sdiffstore", "sinterstore", "sunionstore", "zdiffstore", "zinterstore", "zrangestore",
+            "zunionstore":
+            self = index == 1 ? .write : .read
+        case "blmove", "brpoplpush", "lmove", "rename", "renamenx", "rpoplpush", "smove":
+            self = index == 1 ? .all : .write
+        case let name where Self.inspections.contains(name): self = []
+        case _ where command.flags.contains(.readsOnly): self = .read
+        case let name: self = Self.blindWrites.contains(name) ? .write : .all
         }
     }
 

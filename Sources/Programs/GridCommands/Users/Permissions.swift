@@ -44,7 +44,12 @@ struct Permissions: Hashable, Sendable {
         keyRules.contains { $0.pattern == .everything && $0.access.contains(access) }
     }
 
-    func cover(channel: [UInt8]) -> Bool { channelPatterns.contains { $0.matches(channel.span) } }
+    /// A pattern has to be that of a rule, because one that a rule only matches can cover other channels.
+    func cover(_ topic: Topic) -> Bool {
+        channelPatterns.contains {
+            topic.kind == .pattern ? $0 == .everything || $0.bytes == topic.name : $0.matches(topic.name.span)
+        }
+    }
 
     // MARK: Rules
 

@@ -133,7 +133,7 @@ final class CommandSpecification: Sendable {
         if flags.contains(.ofChannels) { names.append("@pubsub") }
         if flags.contains(.administers) || topics.contains(.administration) { names.append("@admin") }
         names.append(flags.contains(.isFast) ? "@fast" : "@slow")
-        if flags.contains(.blocks) { names.append("@blocking") }
+        if flags.contains(.blocks) || name == "wait" { names.append("@blocking") }
         if topics.contains(.dangerous) || flags.contains(.administers) { names.append("@dangerous") }
         if topics.contains(.connection) { names.append("@connection") }
         if topics.contains(.transaction) { names.append("@transaction") }
