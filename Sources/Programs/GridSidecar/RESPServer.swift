@@ -211,6 +211,12 @@ package final class RESPServer: ClientPort {
         }
     }
 
+    /// Replaces the users, also for the connections that are open; from any thread.
+    package func adopt(_ latest: UserDirectory) {
+        users?.adopt(latest)
+        for roster in started.withLock({ $0 })?.rosters ?? [] { roster.loop.submit { roster.followUsers() } }
+    }
+
     /// Sends the clients of Sentinel and of Redis Cluster to other nodes, because this one is about to leave.
     package func beginDraining() async {
         guard let drain = started.withLock({ $0 })?.drain else { return }

@@ -37,7 +37,7 @@ extension Daemon {
                 contents.http3Credentials)
             if let certificate = contents.http3Certificate { files.http3Certificate?.adopt(certificate) }
             if !waiting.contains("otlp.endpoint") { exporter?.adopt(contents.collectorFields) }
-            if let users = contents.users, !waiting.contains("resp.users_file") { files.users?.adopt(users) }
+            if let users = contents.users, !waiting.contains("resp.users_file") { server?.adopt(users) }
         } catch {
             return refuse(error.problems, "node.credentials_refused")
         }

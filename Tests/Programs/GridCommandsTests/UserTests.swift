@@ -122,17 +122,47 @@ struct UserTests {
         #expect(harness.command("EXEC").hasSuffix("authenticate outside of MULTI\r\n"))
     }
 
-    @Test("Other users hold from the next authentication on")
+    @Test("New rules hold for an open connection, and new passwords from the next authentication on")
     func adoption() throws {
         let users = try UserDirectory("user a on >old ~* +@all")
         let harness = SessionHarness(facilities: ClientFacilities(users: users))
         harness.command("AUTH a old")
         users.adopt(try UserDirectory("user a on >new ~* +get"))
+        let staysOpen = harness.session.followUsers()
 
-        #expect(harness.command("SET k v") == "+OK\r\n")
+        #expect(staysOpen && harness.command("GET k") == "$-1\r\n")
+        #expect(harness.command("SET k v").hasPrefix("-NOPERM"))
         #expect(harness.command("AUTH a old") == wrongPassword)
         #expect(harness.command("AUTH a new") == "+OK\r\n")
-        #expect(harness.command("SET k v").hasPrefix("-NOPERM"))
+    }
+
+    @Test(
+        "A connection ends when it has lost its user, or what it has asked for before",
+        arguments: [
+            ("PING", "user b on >p", false), ("PING", "user a off >p ~* &* +@all", false),
+            ("PING", "user a on >q ~* +@all", true), ("SUBSCRIBE n", "user a on >p &m +@all", false),
+            ("SUBSCRIBE n", "user a on >p &n +@all", true),
+            ("PSUBSCRIBE n*", "user a on >p &n? +@all", false),
+            ("MULTI", "user a on >p ~k +@all", false), ("MULTI", "user a on >q ~* &* +@all", true),
+        ])
+    func ending(command: String, file: String, expected: Bool) throws {
+        let users = try UserDirectory("user a on >p ~* &* +@all")
+        let harness = SessionHarness(facilities: ClientFacilities(users: users))
+        for command in ["AUTH a p", command] { harness.command(command) }
+
+        users.adopt(try UserDirectory(file))
+        let staysOpen = harness.session.followUsers()
+
+        #expect(staysOpen == expected)
+    }
+
+    @Test(
+        "A pattern needs a rule of its own",
+        arguments: [("room:?", true), ("room:*", false), ("room:1", false)])
+    func patterns(pattern: String, isPermitted: Bool) throws {
+        let harness = try harness("user default on nopass &room:? +@all")
+
+        #expect(harness.command("PSUBSCRIBE \(pattern)").hasPrefix("-NOPERM") != isPermitted)
     }
 
     @Test("Before authentication a client may announce little, afterwards as much as ever")

@@ -106,6 +106,16 @@ package struct CommandSession: ~Copyable {
     /// Whether the client has yet to authenticate.
     package var isAnonymous: Bool { client.user == nil }
 
+    /// Applies the users' current rules; returns `false` if the connection has to be closed.
+    package mutating func followUsers(isMonitoring: Bool = false) -> Bool {
+        let change = UserChange(of: client, isWaiting: isMonitoring || isBlocking)
+        if case .rules(let user) = change {
+            client.become(user)
+            directByteCount = 0
+        }
+        return change != .end
+    }
+
     /// Whether the session waits for answers to cache requests, which arrive within the request timeouts.
     package var hasRequestsUnderWay: Bool { !pipeline.isEmpty || phase.awaitsRequests }
 

@@ -38,7 +38,7 @@ package final class UserDirectory: Sendable {
         package let reason: UserProblem
     }
 
-    /// Replaces the users with those of `other`; clients that have already authenticated keep their former user.
+    /// Replaces the users with those of `other`; each open connection then needs ``CommandSession/followUsers(isMonitoring:)``.
     package func adopt(_ other: UserDirectory) {
         let latest = other.all
         users.withLock { $0 = latest }

@@ -164,6 +164,8 @@ final class ConnectionRoster: @unchecked Sendable {
         }
     }
 
+    func followUsers() { for connection in Array(connections.values) { connection.followUsers() } }
+
     func connection(withID id: Int64) -> RESPConnection? { connections[id] }
 
     /// The connections that match `selection`, oldest first.

@@ -330,6 +330,8 @@ final class RESPConnection: RequestSource, @unchecked Sendable {
         if clientID == id { ending = .afterReply } else { cutOff() }
     }
 
+    func followUsers() { if !session.followUsers(isMonitoring: isMonitoring) { cutOff() } }
+
     /// Closes the connection because this node is leaving, unless the client is within a request or waits for a reply.
     ///
     /// A pool then finds it closed before it sends a request that would be lost.
