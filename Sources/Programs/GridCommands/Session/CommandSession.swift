@@ -273,6 +273,10 @@ package struct CommandSession: ~Copyable {
             phase = .aborted
             return .abort
         }
+        if client.isRestricted, let login = TextLogin(parser.request, of: client) {
+            login.perform(for: &client)
+            return nil
+        }
         do throws(CommandError) {
             if case .itemTooLong(let line) = parser.request.refusal {
                 return carryOut(try client.refuseItem(RESPRequest(arguments: line)))

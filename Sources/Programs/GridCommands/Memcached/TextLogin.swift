@@ -1,0 +1,26 @@
+/// How a client of the text protocol authenticates: with a `set` of any key, whose data is a user, a space and a password.
+///
+/// It bypasses the command table, so that neither `MONITOR` nor the slow log shows the password.
+struct TextLogin {
+    private let name: String
+    private let password: [UInt8]
+
+    /// Returns `nil` for any other request, and for a client that has a user.
+    @inline(never)
+    init?(_ request: RESPRequest, of client: borrowing ClientState) {
+        guard client.user == nil, client.configuration.dialect == .memcached, client.binaryFrame == nil,
+            request.refusal == nil, request.count > 5, request.isKeyword("SET", at: 0)
+        else { return nil }
+        let words = request.bytes(at: request.count - 1).split(separator: UInt8(ascii: " "), maxSplits: 1)
+        guard words.count == 2 else { return nil }
+        (name, password) = (String(decoding: words[0], as: UTF8.self), Array(words[1]))
+    }
+
+    func perform(for client: inout ClientState) {
+        guard let user = try? client.authenticate(name, password) else {
+            return client.write(CommandError("CLIENT_ERROR authentication failure"))
+        }
+        client.become(user)
+        client.writeLine("STORED")
+    }
+}
