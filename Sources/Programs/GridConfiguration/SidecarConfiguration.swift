@@ -175,6 +175,7 @@ extension SidecarConfiguration {
         package var keyEvents = ""
         /// The setting `resp.memcached_addr`; `nil` when no clients of memcached are served.
         package var memcachedAddress: NodeAddress?
+        package var memcachedDatabase = 0
         /// The setting `resp.sentinel_addr`; `nil` when no clients of Sentinel are served.
         package var sentinelAddress: NodeAddress?
         package var sentinelNames = ["mymaster"]

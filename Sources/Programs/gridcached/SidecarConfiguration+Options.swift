@@ -4,6 +4,7 @@ import GridCacheConfiguration
 import GridCacheS3
 import GridCommands
 import GridConfiguration
+import GridIdentity
 import GridNode
 import GridReplication
 import GridSidecar
@@ -43,6 +44,7 @@ extension SidecarConfiguration {
         session.maximumBroadcastByteCount = ClientMemory(self).broadcastByteCount ?? .max
         session.redirects = resp.redirects
         session.zone = node.zone
+        session.itemKeySpace = KeySpace.all[resp.memcachedDatabase]
         session.keySpaceTimesToLive = Dictionary(
             resp.keySpaceLifetimes.map { ($0.keySpace, $0.value == .zero ? nil : $0.value) },
             uniquingKeysWith: { $1 })

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridIdentity
 import GridReplication
 import Testing
 
@@ -37,9 +38,7 @@ struct MemcachedTests {
             ask(" ", "flush_all 5", "flush_all 1700000009 noreply", "flush_all -1") == "ERROR\r\nOK\r\nOK\r\n"
         )
         #expect(
-            harness.administrativeRequests == [
-                .removeAllEntriesLater(.seconds(5)), .removeAllEntriesLater(.seconds(9)), .removeAllEntries,
-            ])
+            harness.administrativeRequests == [5, 9, 0].map { .flushItems(in: .zero, after: .seconds($0)) })
     }
 
     @Test("The data of a cas without a token is read as a command, and an HTTP request ends the connection")

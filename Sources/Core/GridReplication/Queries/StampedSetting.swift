@@ -10,7 +10,7 @@ package struct StampedSetting: Hashable, Comparable, Sendable {
         /// The selection of keyspace notifications.
         case keyEvents
         case evictionPolicy
-        /// When a delayed flush is due, in milliseconds since 1970; 0 for none.
+        /// When a delayed flush is due, in milliseconds since 1970, and in the lowest byte its database; 0 for none.
         case flushTime
 
         /// What a member must support in order to be told.

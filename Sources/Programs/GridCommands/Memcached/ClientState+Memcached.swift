@@ -54,7 +54,7 @@ extension ClientState {
         let key =
             isMeta ? try MetaRequest(line, flagsFrom: 3, to: line.count, known: nil).key : line.bytes(at: 1)
         try MemcachedPermission("set", keys: [key]).require(of: self)
-        return ItemStorage.refuse(replacing: KeySpace.zero.name(of: key), self)
+        return ItemStorage.refuse(replacing: keySpace.name(of: key), self)
     }
 
     /// Converts an `exptime`: 0 means the default TTL, up to 30 days is relative, and more is seconds since 1970.
@@ -65,12 +65,11 @@ extension ClientState {
         return .requested(WallTime(milliseconds: UInt64(min(seconds, 1 << 40)) * 1_000), at: now)
     }
 
-    /// Flushes at the time that `seconds` names as an `exptime` does; at once for 0.
+    /// Flushes the database at the time that `seconds` names as an `exptime` does; at once for 0.
     func flush(afterSeconds seconds: Int64) -> CommandOutcome {
-        guard seconds > 0, let time = expiry(afterSeconds: seconds).applied(to: nil), time > now else {
-            return .administer(.removeAllEntries)
-        }
-        return .administer(.removeAllEntriesLater(min(time.elapsed(since: now), .seconds(Int32.max))))
+        let time = seconds > 0 ? expiry(afterSeconds: seconds).applied(to: nil) : nil
+        return .administer(
+            .flushItems(in: keySpace, after: min((time ?? now).elapsed(since: now), .seconds(Int32.max))))
     }
 
     /// Whether every member can hold an ``ItemMark``.

@@ -78,5 +78,7 @@ func memcachedHandler(of request: RESPRequest, for client: inout ClientState) th
             try permission.require(of: client)
         }
     }
-    return { request, client throws(CommandError) in try BinaryCommand(frame, request).begin(&client) }
+    return { request, client throws(CommandError) in
+        try BinaryCommand(frame, request, in: client.keySpace).begin(&client)
+    }
 }

@@ -19,7 +19,7 @@ private func metaGet(_ request: RESPRequest, _ client: inout ClientState) throws
 {
     let meta = try MetaRequest(request, flagsFrom: 2, to: request.count, known: "bcfhklNOqRstuvT")
     var fetch = ItemFetch(
-        key: meta.name, expiry: try meta.expiry("T", for: client),
+        key: meta.name(for: client), expiry: try meta.expiry("T", for: client),
         missExpiry: try meta.expiry("N", for: client),
         touchesLast: meta.has("R", before: "T"))
     if let seconds: Int64 = try meta.number("R"), seconds > 0 {
@@ -54,7 +54,7 @@ private func metaSet(_ request: RESPRequest, _ client: inout ClientState) throws
         default: throw CommandError("CLIENT_ERROR invalid mode for ms M token")
         }
     let storage = ItemStorage(
-        key: meta.name, mode: mode,
+        key: meta.name(for: client), mode: mode,
         item: MemcachedItem(flags: try meta.number("F") ?? 0, data: request.bytes(at: request.count - 1)),
         expiry: try meta.expiry("T", for: client) ?? client.defaultExpiry, token: try meta.number("C"),
         firstExpiry: try meta.expiry("N", for: client), acceptsOutdatedToken: meta.has("I"))
@@ -67,7 +67,7 @@ private func metaDelete(_ request: RESPRequest, _ client: inout ClientState) thr
     -> CommandOutcome
 {
     let meta = try MetaRequest(request, flagsFrom: 2, to: request.count, known: "bCIkOqT")
-    var deletion = ItemDeletion(key: meta.name, token: try meta.number("C"), seesLeases: true)
+    var deletion = ItemDeletion(key: meta.name(for: client), token: try meta.number("C"), seesLeases: true)
     let expiry = try meta.expiry("T", for: client)
     // Where nothing can be marked as stale, a deletion is the safe way to invalidate.
     if meta.has("I"), client.mayMarkItems { deletion.staleExpiry = expiry ?? .keep }
@@ -88,7 +88,7 @@ private func metaArithmetic(_ request: RESPRequest, _ client: inout ClientState)
         default: throw CommandError("CLIENT_ERROR invalid mode for ma M token")
         }
     let arithmetic = ItemArithmetic(
-        key: meta.name, amount: try meta.number("D") ?? 1, isIncrement: isIncrement,
+        key: meta.name(for: client), amount: try meta.number("D") ?? 1, isIncrement: isIncrement,
         token: try meta.number("C"),
         expiry: try meta.expiry("T", for: client) ?? .keep, firstExpiry: try meta.expiry("N", for: client),
         firstNumber: try meta.number("J") ?? 0)
@@ -101,7 +101,7 @@ private func metaDebug(_ request: RESPRequest, _ client: inout ClientState) thro
 {
     let meta = try MetaRequest(request, flagsFrom: 2, to: request.count, known: "b")
     let name = request.text(at: 1)
-    return .conclude([client.read(meta.name)]) { answers, client in
+    return .conclude([client.read(meta.name(for: client))]) { answers, client in
         guard let entry = answers[0].entry else { return client.writeLine("EN") }
         let held = HeldItem(entry, for: client)
         client.writeLine(

@@ -39,7 +39,7 @@ struct MetaRequest: Sendable {
     }
 
     /// The name under which the item is kept.
-    var name: [UInt8] { KeySpace.zero.name(of: key) }
+    func name(for client: borrowing ClientState) -> [UInt8] { client.keySpace.name(of: key) }
 
     func has(_ letter: Unicode.Scalar) -> Bool { flags.contains { $0.letter == UInt8(ascii: letter) } }
 

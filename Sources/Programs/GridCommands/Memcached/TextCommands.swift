@@ -44,7 +44,9 @@ private func number(_ request: RESPRequest, at index: Int) throws(CommandError) 
 }
 
 /// The name under which the item of the first argument is kept.
-private func name(_ request: RESPRequest) -> [UInt8] { KeySpace.zero.name(of: request.bytes(at: 1)) }
+private func name(_ request: RESPRequest, _ client: borrowing ClientState) -> [UInt8] {
+    client.keySpace.name(of: request.bytes(at: 1))
+}
 
 /// Answers with the word for the outcome; `success` is that for a change that was made.
 private func telling(_ success: String) -> ItemReply {
@@ -69,7 +71,7 @@ private func write(_ held: HeldItem, under key: [UInt8], tellsToken: Bool, to cl
 private func getItems(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
     let keys = request.bytes(from: 1)
     let tellsToken = request.isKeyword("GETS", at: 0)
-    return .conclude(keys.map { client.read(KeySpace.zero.name(of: $0)) }) {
+    return .conclude(keys.map { client.read(client.keySpace.name(of: $0)) }) {
         answers, client throws(CommandError) in
         let maximum = client.configuration.maximumReplyByteCount
         if let error = CombinedReply.values.excess(of: answers, over: maximum) { throw error }
@@ -85,7 +87,7 @@ private func getAndTouchItems(
     _ request: RESPRequest, _ client: inout ClientState
 ) throws(CommandError) -> CommandOutcome {
     let expiry = client.expiry(afterSeconds: try number(request, at: 1))
-    let touches = request.bytes(from: 2).map { ItemTouch(key: KeySpace.zero.name(of: $0), expiry: expiry) }
+    let touches = request.bytes(from: 2).map { ItemTouch(key: client.keySpace.name(of: $0), expiry: expiry) }
     return begin(touches[...], tellsToken: request.isKeyword("GATS", at: 0), &client)
 }
 
@@ -116,7 +118,7 @@ private func storeItem(_ mode: ItemStorage.Mode, compares: Bool = false) -> Comm
         // Without a valid length no data was read.
         guard try number(request, at: 4) >= 0 else { throw CommandError("CLIENT_ERROR bad data chunk") }
         var storage = ItemStorage(
-            key: name(request), mode: mode,
+            key: name(request, client), mode: mode,
             item: MemcachedItem(flags: flags, data: request.bytes(at: request.count - 1)))
         if mode != .append, mode != .prepend {
             storage.expiry = client.expiry(afterSeconds: try number(request, at: 3))
@@ -137,7 +139,7 @@ private func deleteItem(
     guard request.count == 2 || client.isSilent || request.integer(at: 2) == 0 else {
         throw CommandError("CLIENT_ERROR bad command line format.  Usage: delete <key> [noreply]")
     }
-    return ItemDeletion(key: name(request)).begin(client, then: telling("DELETED"))
+    return ItemDeletion(key: name(request, client)).begin(client, then: telling("DELETED"))
 }
 
 /// `incr` and `decr`: `key amount [noreply]`.
@@ -149,7 +151,7 @@ private func addToItem(
         throw CommandError("CLIENT_ERROR invalid numeric delta argument")
     }
     let arithmetic = ItemArithmetic(
-        key: name(request), amount: amount, isIncrement: request.isKeyword("INCR", at: 0))
+        key: name(request, client), amount: amount, isIncrement: request.isKeyword("INCR", at: 0))
     return arithmetic.begin(client) { outcome, client in
         telling(String(decoding: outcome.item?.item.data ?? [], as: UTF8.self))(outcome, &client)
     }
@@ -161,7 +163,8 @@ private func touchItem(
 ) throws(CommandError) -> CommandOutcome {
     heed(request, at: 3, &client)
     let expiry = client.expiry(afterSeconds: try number(request, at: 2))
-    return ItemTouch(key: name(request), expiry: expiry).begin(client, then: ending(with: telling("TOUCHED")))
+    return ItemTouch(key: name(request, client), expiry: expiry).begin(
+        client, then: ending(with: telling("TOUCHED")))
 }
 
 /// `flush_all [exptime] [noreply]`.

@@ -29,7 +29,7 @@ struct ClientState: Sendable {
     var followsRedirections = false
     /// The fingerprint of the placement under which the client last got `MOVED`.
     var placementOfRedirection: UInt64?
-    var keySpace = KeySpace.zero
+    var keySpace: KeySpace
     /// The configured write concern, unless the client has chosen another with `CONCERN.SET`.
     var writeConcern: WriteConcern {
         didSet {
@@ -95,7 +95,9 @@ struct ClientState: Sendable {
         (writeConcern, weakestConcern) = (configuration.writeConcern, configuration.writeConcern)
         writes = WriteTrail(at: facilities.replica)
         writes.includesDirectWrites = configuration.writeConcern.demandsOwners
-        now = connection.openedAt
+        (now, keySpace) = (
+            connection.openedAt, configuration.dialect == .memcached ? configuration.itemKeySpace : .zero
+        )
         random = SeededRandom(
             seed: facilities.nodeSeed ^ UInt64(connection.id) ^ connection.openedAt.milliseconds << 20)
         become(facilities.users == nil ? .everybody : facilities.users?.anonymousUser)

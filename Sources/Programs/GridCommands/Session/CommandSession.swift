@@ -482,7 +482,7 @@ package struct CommandSession: ~Copyable {
         }
         phase = .ready
         if answer == .sharesEntries {
-            followUp = CommandTable.flushCluster(nil)
+            followUp = CommandTable.flushCluster(speaksRedis ? nil : client.keySpace)
         } else {
             client.write(answer)
         }

@@ -1,4 +1,5 @@
 private import CGridLua
+package import GridIdentity
 package import GridReplication
 
 /// What the operator decides for all client connections.
@@ -12,6 +13,8 @@ package struct SessionConfiguration: Hashable, Sendable {
     package var defaultTimeToLive: Duration?
     /// Overrides of ``defaultTimeToLive``, by database number.
     package var keySpaceTimesToLive: [UInt8: Duration?] = [:]
+    /// The database of memcached clients.
+    package var itemKeySpace = KeySpace.zero
     package var limits: RESPLimits
     /// The amount of unsent output at which the session stops taking requests until the client reads.
     package var outputHighWaterByteCount: Int

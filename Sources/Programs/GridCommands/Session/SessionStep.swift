@@ -57,8 +57,8 @@ package enum Interruption: Hashable, Sendable {
 package enum AdministrativeRequest: Hashable, Sendable {
     /// Remove every entry; answered by ``AdministrativeAnswer/done``.
     case removeAllEntries
-    /// The same after this time, unless another flush comes first; answered at once.
-    case removeAllEntriesLater(Duration)
+    /// Memcached's `flush_all`, which replaces a delayed one; without a delay it is answered with ``AdministrativeAnswer/sharesEntries``.
+    case flushItems(in: KeySpace, after: Duration)
     /// Send a message to the subscribers at all nodes; answered by ``AdministrativeAnswer/count(_:)``.
     case publish(ChannelMessage)
     /// The same for the messages of a script whose reply is written; answered by ``AdministrativeAnswer/silent``.

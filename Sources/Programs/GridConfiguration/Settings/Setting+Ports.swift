@@ -15,6 +15,10 @@ extension Setting {
             "resp.memcached_addr", \.resp.memcachedAddress, .optionalAddress,
             "Listen address for memcached clients; off disables it, and port 0 picks a free port."),
         Setting(
+            "resp.memcached_database", \.resp.memcachedDatabase, .count(in: 0...15),
+            "Logical database that memcached clients use, and that their flush_all empties; use the same on all nodes."
+        ),
+        Setting(
             "resp.sentinel_addr", \.resp.sentinelAddress, .optionalAddress,
             "Listen address for Redis Sentinel clients; off disables it, and port 0 picks a free port."),
         Setting(

@@ -95,9 +95,9 @@ final class Administration: Sendable {
         case .countPatterns:
             completion(.count(subscribedNames(.pattern).count))
         case .removeAllEntries:
-            completion(flusher.flush(on: plane))
-        case .removeAllEntriesLater(let delay):
-            flusher.flush(after: delay, on: plane) { completion(.done) }
+            completion(flusher.flush())
+        case .flushItems(let space, let delay):
+            flusher.flush(space, after: delay, on: plane, completion)
         case .listSettings(let patterns):
             let matching = settings.filter { setting in patterns.contains { $0.matches(setting.name) } }
             completion(.settings(matching.map { .init(name: $0.name, value: $0.value) }))

@@ -201,7 +201,8 @@ final class SessionHarness {
         case .removeAllEntries:
             keyspace.removeAll()
             return .done
-        case .removeAllEntriesLater, .changeSettings, .resetStatistics, .resumeClients, .changeTracking:
+        case .flushItems(_, let delay): return delay == .zero ? .sharesEntries : .done
+        case .changeSettings, .resetStatistics, .resumeClients, .changeTracking:
             return .done
         case .listStatistics: return .settings([.init(name: "curr_items", value: "3")])
         case .listClients: return .text("")

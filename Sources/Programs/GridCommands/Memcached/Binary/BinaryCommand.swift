@@ -7,18 +7,19 @@ struct BinaryCommand: Sendable {
     private static let noCreation = UInt32.max
 
     private let frame: BinaryFrame
+    private let keySpace: KeySpace
     private let key: [UInt8]
     private let extras: [UInt8]
     private let value: [UInt8]
 
     /// - Precondition: a ``BinaryFramer`` has made both.
-    init(_ frame: BinaryFrame, _ request: RESPRequest) {
-        self.frame = frame
+    init(_ frame: BinaryFrame, _ request: RESPRequest, in keySpace: KeySpace) {
+        (self.frame, self.keySpace) = (frame, keySpace)
         (key, extras, value) = (request.bytes(at: 1), request.bytes(at: 2), request.bytes(at: 3))
     }
 
     /// The name under which the item is kept.
-    private var name: [UInt8] { KeySpace.zero.name(of: key) }
+    private var name: [UInt8] { keySpace.name(of: key) }
 
     private var token: UInt64? { frame.token == 0 ? nil : frame.token }
 
