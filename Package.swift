@@ -226,7 +226,7 @@ let programs: [Target] = [
         [
             "CMicroHTTPD", "GridCache", "GridCollections", "GridDeterminism", "GridDocument", "GridDriver",
             "GridHTTPClient", "GridIdentity", "GridLink", "GridMembership", "GridMonitoring", "GridNode",
-            "GridReplication", "GridRuntime", "GridSnapshot", "GridSnapshotFormat", "GridStore",
+            "GridReplication", "GridRuntime", "GridSnapshot", "GridSnapshotFormat", "GridStore", "GridTLS",
             .target(name: "GridHTTP3", condition: withQUIC),
         ], resources: dashboardParts.map { .embedInCode("Page/\($0)") }),
     module(

@@ -48,6 +48,8 @@ extension GridCache {
         public var seeds: [String] = []
         /// Whether the member belongs to no cluster although its port is fixed, and so starts at once.
         package var isStandalone = false
+        /// Whether other members may connect to this one.
+        package var admitsMembers = true
         /// How many live members this one must see, itself included, before it is first ready: 1 to 16,384.
         ///
         /// Until then its requests fail with ``GridCacheError/notReady``. It stays ready when members are lost later.

@@ -65,6 +65,7 @@ extension GridCache.Options {
             loopCount: ioThreadCount == 0 ? EventLoopGroup.coreCount : ioThreadCount)
         configuration.seeds = seedAddresses
         configuration.maximumClockOffset = maximumClockOffset
+        configuration.admitsMembers = admitsMembers
         configuration.maximumConnectionCountPerAddress = maximumConnectionCountPerAddress
         configuration.isNameDerived = memberName.isEmpty
         return configuration

@@ -226,6 +226,14 @@ extension SidecarConfiguration {
             .allSatisfy { origin(of: $0) == .standard }
     }
 
+    /// Whether Redis clients have to authenticate, so that no other port may serve keys without credentials.
+    package var guardsKeys: Bool {
+        !network.isInsecure && (!resp.usersFile.isEmpty || !resp.authoritiesFile.isEmpty)
+    }
+
+    /// Whether other processes may join, which gives them every key.
+    package var admitsMembers: Bool { !guardsKeys || network.authenticatesPeers }
+
     /// Each explicitly set setting, as `name = value (origin)`, in the order of the table.
     package var explicitSettings: [String] {
         zip(listing(withOrigins: true), origins).compactMap { $0.1 == .standard ? nil : $0.0 }

@@ -145,6 +145,6 @@ extension SidecarConfiguration {
     func leavesHTTPGuarded(since former: SidecarConfiguration) -> Bool {
         http.tokenFile.isEmpty
             && (http.bindAddress != former.http.bindAddress || http.http3Address != former.http.http3Address
-                || network.isInsecure != former.network.isInsecure)
+                || network.isInsecure != former.network.isInsecure || guardsKeys != former.guardsKeys)
     }
 }

@@ -139,6 +139,12 @@ struct Daemon {
         }
         var options = configuration.memberOptions
         (options.ioThreadCount, options.isStandalone) = (threadCount, configuration.isStandalone)
+        options.admitsMembers = configuration.admitsMembers
+        if !options.admitsMembers {
+            log.write(
+                LogEvent(.info, "node.closed_to_peers").with(
+                    "remedy", "set network.secret_file to form a cluster"))
+        }
         node = try NodeDriver.running(options) { [options] reported in
             switch reported {
             case .changed(.replaced(let winner, let previous)) where previous.name.hasSameBytes(as: name):

@@ -58,7 +58,9 @@ extension SidecarConfiguration {
 
     /// The access policy of the HTTP port, with the token from `http.token_file`.
     private func accessPolicy() throws(ConfigurationProblems) -> AccessPolicy {
-        guard !http.tokenFile.isEmpty else { return AccessPolicy(hostNames: http.hostNames) }
+        guard !http.tokenFile.isEmpty else {
+            return AccessPolicy(hostNames: http.hostNames, servesOnlyReports: guardsKeys)
+        }
         let line = try lines(of: "http.token_file")[0]
         guard line.count >= 16, line.allSatisfy({ (0x21...0x7E).contains($0) }) else {
             throw unusable(

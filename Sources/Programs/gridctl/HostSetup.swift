@@ -81,6 +81,7 @@ struct HostSetup {
     var sharedFiles: [(name: String, text: String)] {
         [
             ("password", secrets.password + "\n"), ("admin-password", secrets.adminPassword + "\n"),
+            ("metrics-token", SecureDigest(of: Array(secrets.token.utf8)).hexadecimal + "\n"),
             ("token", secrets.token + "\n"),
         ]
     }

@@ -156,7 +156,7 @@ final class ControlDriver: @unchecked Sendable {
             allowance: ConnectionAllowance(maximumCount: runtime.maximumConnectionCountPerAddress),
             handshakeTimeout: configuration.controlLink.connectTimeout)
         acceptor.onMember = { [weak self] peer, connection in
-            guard let self else { return }
+            guard let self, runtime.admitsMembers else { return }
             loop.submit { self.route(peer, connection) }
         }
         acceptor.onRefusal = { [weak self] stranger in

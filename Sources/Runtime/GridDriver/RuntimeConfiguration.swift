@@ -19,6 +19,8 @@ package struct RuntimeConfiguration: Sendable {
     package var loopCount: Int
     /// How many connections of peers one address may have to this node.
     package var maximumConnectionCountPerAddress = 1_024
+    /// If not, the connection of every other member is closed after its hello.
+    package var admitsMembers = true
     /// How far ahead another node's clock may be.
     package var maximumClockOffset: Duration = .milliseconds(500)
     /// `nil` when the node neither saves nor restores.

@@ -178,6 +178,11 @@ struct CombinationChecks {
                     + "network.secret_file or network.tls, or listen on 127.0.0.1, or set insecure to true if the "
                     + "network is trusted"
             }
+        } else if !configuration.admitsMembers, !configuration.node.seedAddresses.isEmpty {
+            reject("seed_addrs") {
+                "\($0[0]) makes a cluster whose clients are authenticated but whose peers are not: any local process "
+                    + "could join and read the cache; set network.secret_file or network.tls, or set insecure to true"
+            }
         }
         for case (let setting, let address?) in clientPorts
         where !address.isLoopback && configuration.resp.usersFile.isEmpty

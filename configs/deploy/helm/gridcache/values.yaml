@@ -38,8 +38,9 @@ ipv6: false
 auth:
   # Clients need a password, and operators a token. Without them, networkPolicy must be enabled.
   enabled: true
-  # A Secret with the keys secret, users.acl and token; the first is enough if enabled is false. Without it, the chart
-  # generates one and keeps it across upgrades. Tools that use 'helm template', such as Argo CD, need an existing one.
+  # A Secret with the keys secret, users.acl, token and, for monitoring, metrics-token; the first is enough if enabled
+  # is false. Without it, the chart generates one and keeps it across upgrades.
+  # Tools that use 'helm template', such as Argo CD, need an existing one.
   existingSecret: ""
 
 # How clients find another node; see "Connecting clients" in the manual. Both can be enabled.

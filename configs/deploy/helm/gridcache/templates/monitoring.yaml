@@ -18,7 +18,7 @@ spec:
     - port: http
       {{- if .Values.auth.enabled }}
       authorization:
-        credentials: {name: {{ include "gridcache.secretName" . | quote }}, key: token}
+        credentials: {name: {{ include "gridcache.secretName" . | quote }}, key: metrics-token}
       {{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1

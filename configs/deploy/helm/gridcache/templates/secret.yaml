@@ -4,6 +4,7 @@
 {{- range list "secret" "token" "password" "admin-password" }}
 {{- $_ := set $values . (get $former . | b64dec | default (randAlphaNum 48)) }}
 {{- end }}
+{{- $_ := set $values "metrics-token" (sha256sum $values.token) }}
 {{- $user := printf "user default on #%s ~* &* +@all -@admin +role +config|get" (sha256sum $values.password) }}
 {{- $admin := printf "user admin on #%s ~* &* +@all" (sha256sum (get $values "admin-password")) }}
 {{- $_ := set $values "users.acl" (printf "%s\n%s\n" $user $admin) -}}
