@@ -19,6 +19,8 @@ struct AWSEnvironment: Sendable {
 
     private let variables: [String: String]
     private var profile = AWSProfile([], named: "")
+    /// The section that the profile's `services` names.
+    private var services = AWSProfile([], named: "")
 
     /// The relevant environment variables of this process.
     static var processVariables: [String: String] {
@@ -32,7 +34,9 @@ struct AWSEnvironment: Sendable {
     init(_ variables: [String: String]) {
         self.variables = variables.filter { !$0.value.isEmpty }
         // Errors are ignored, because the file is optional, and a service often has no access to its home folder.
-        profile = AWSProfile((try? [UInt8](contentsOf: configurationFile)) ?? [], named: profileName)
+        let file = (try? [UInt8](contentsOf: configurationFile)) ?? []
+        profile = AWSProfile(file, named: profileName)
+        if let name = profile["services"] { services = AWSProfile(file, named: "services \(name)") }
     }
 
     subscript(name: String) -> String? { variables[name] }
@@ -45,6 +49,13 @@ struct AWSEnvironment: Sendable {
 
     var region: String {
         self["AWS_REGION"] ?? self["AWS_DEFAULT_REGION"] ?? profile["region"] ?? "us-east-1"
+    }
+
+    /// The server of a service, such as `s3`; `nil` for Amazon's.
+    func endpoint(of service: String) -> String? {
+        self["AWS_ENDPOINT_URL_\(service.uppercased())"] ?? self["AWS_ENDPOINT_URL"]
+            ?? services["\(service).endpoint_url"] ?? profile["\(service).endpoint_url"]
+            ?? profile["endpoint_url"]
     }
 
     var authoritiesFile: String? { (self["AWS_CA_BUNDLE"] ?? profile["ca_bundle"]).map(expanded) }

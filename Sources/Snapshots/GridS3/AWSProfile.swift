@@ -5,8 +5,8 @@ struct AWSProfile: Sendable {
     /// Lines before the first section count as the default profile.
     init(_ file: [UInt8], named profile: String) {
         var section = "default"
-        // The indentation of the current group, such as `s3 =`; its nested settings are indented further, and are skipped.
-        var groupIndentation = Int.max
+        // The indentation of the current group, such as `s3 =`; its nested settings are indented further.
+        var (group, groupIndentation) = ("", Int.max)
         for text in String(decoding: file, as: UTF8.self).trimmingPrefix("\u{FEFF}").split(
             whereSeparator: \.isNewline)
         {
@@ -14,17 +14,20 @@ struct AWSProfile: Sendable {
             if line.hasPrefix("["), let end = line.firstIndex(of: "]") {
                 section = String(line[..<end].dropFirst().trimmed.trimmingPrefix("profile ").trimmed.unquoted)
                 groupIndentation = .max
-            } else if section == profile, indentation <= groupIndentation, line.first?.isLetter == true,
+            } else if section == profile, line.first?.isLetter == true,
                 let sign = line.firstIndex(where: { $0 == "=" || $0 == ":" })
             {
                 let value = Self.value(in: line[sign...].dropFirst())
-                values[line[..<sign].trimmingPrefix("export ").trimmed.lowercased()] = value
+                let name = line[..<sign].trimmingPrefix("export ").trimmed.lowercased()
+                values[indentation > groupIndentation ? "\(group).\(name)" : name] = value
+                guard indentation <= groupIndentation else { continue }
+                group = name
                 groupIndentation = value == nil ? indentation : .max
             }
         }
     }
 
-    /// `name` is in lower case; an empty value counts as none.
+    /// `name` is in lower case, and that of a nested setting is `group.name`; an empty value counts as none.
     subscript(name: String) -> String? { values[name] }
 
     /// The value without quotes or a trailing comment, which begins with `#` or `;` after white space; `nil` if it is empty.

@@ -17,7 +17,7 @@ struct BucketLocation: Hashable, Sendable {
         }
         let given =
             access.endpoint.isEmpty
-            ? environment["AWS_ENDPOINT_URL_S3"] ?? environment["AWS_ENDPOINT_URL"] : access.endpoint
+            ? environment.endpoint(of: "s3") : access.endpoint
         endpoint = try given.map { (text) throws(SnapshotError) in
             try ServiceEndpoint(text, named: "the S3 endpoint")
         }

@@ -1,3 +1,4 @@
+import Foundation
 import GridSnapshotFormat
 import Testing
 
@@ -61,6 +62,21 @@ struct S3Tests {
 
         #expect(try url([:]) == "https://b.s3.eu-west-2.amazonaws.com")
         #expect(try url(["AWS_ENDPOINT_URL": "http://localhost"]) == "http://localhost/b")
+    }
+
+    @Test(
+        "The server of a profile is used, and that of its services first",
+        arguments: [
+            "endpoint_url = http://own",
+            "endpoint_url = http://other\nservices = local\n[services local]\nsts =\n  endpoint_url = http://sts\ns3 =\n  endpoint_url = http://own",
+        ])
+    func profileEndpoint(settings: String) throws {
+        let file = FileManager.default.temporaryDirectory.appending(path: "config-\(UUID())")
+        try "[profile own]\n\(settings)\n".write(to: file, atomically: false, encoding: .utf8)
+        defer { try? FileManager.default.removeItem(at: file) }
+        let environment = AWSEnvironment(["AWS_CONFIG_FILE": file.path, "AWS_PROFILE": "own"])
+
+        #expect(try BucketLocation(of: "b", BucketAccess(), environment).url == "http://own/b")
     }
 
     @Test("Only another region that is a name is followed")

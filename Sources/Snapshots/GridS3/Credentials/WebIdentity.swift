@@ -18,7 +18,7 @@ struct WebIdentity: Hashable, Sendable {
         guard let role = environment["AWS_ROLE_ARN"] else {
             throw SnapshotError(.refused, "AWS_WEB_IDENTITY_TOKEN_FILE needs AWS_ROLE_ARN")
         }
-        if let given = environment["AWS_ENDPOINT_URL_STS"] ?? environment["AWS_ENDPOINT_URL"] {
+        if let given = environment.endpoint(of: "sts") {
             endpoint = try ServiceEndpoint(given, named: "the STS endpoint")
         } else {
             // A private cluster reaches STS only in its own region, which need not be the bucket's.
