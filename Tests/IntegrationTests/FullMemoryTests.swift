@@ -24,7 +24,7 @@ extension GridcachedTests {
             try (0..<200).count { try client.call("SET", "key:\($0)", value) == .status("OK") }
         }
 
-        @Test("By default it evicts any key, and says so under a name that Symfony takes")
+        @Test("By default it evicts any key, and says so")
         func standard() async throws {
             let node = try start()
             let client = try await node.connect()
@@ -34,7 +34,7 @@ extension GridcachedTests {
                 try client.call("CONFIG", "GET", "maxmemory-policy")
                     == .array([.bulk("maxmemory-policy"), .bulk("allkeys-lru")]))
             #expect(
-                "\(try client.call("INFO", "memory"))".contains("maxmemory_policy:volatile-and-persistent"))
+                "\(try client.call("INFO", "memory"))".contains("maxmemory_policy:allkeys-lru"))
             withExtendedLifetime(node) {}
         }
 

@@ -129,7 +129,7 @@ struct ServerReport {
             ("number_of_cached_scripts", snapshot.scriptCount),
             ("maxmemory", snapshot.memoryLimitInBytes),
             ("maxmemory_human", Self.binaryUnits(snapshot.memoryLimitInBytes)),
-            ("maxmemory_policy", snapshot.evictionPolicy.reportedName),
+            ("maxmemory_policy", snapshot.evictionPolicy.settingName),
             ("gridcache_eviction_policy", snapshot.evictionPolicy.effectiveName),
             ("mem_fragmentation_ratio", fragmentationRatio),
             ("mem_not_counted_for_evict", 0),

@@ -69,7 +69,12 @@ function useLock(callable $store): void
 }
 
 main([
-    'redis_tag_aware_cache' => fn () => useTags(fn ($node) => logged(new RedisTagAwareAdapter(redis($node), 'app'))),
+    'redis_tag_aware_cache' => function () {
+        $former = redis(0)->config('GET', 'maxmemory-policy')['maxmemory-policy'];
+        redis(0)->config('SET', 'maxmemory-policy', 'volatile-lru');
+        useTags(fn ($node) => logged(new RedisTagAwareAdapter(redis($node), 'app')));
+        redis(0)->config('SET', 'maxmemory-policy', $former);
+    },
     'redis_versioned_tags' => fn () => useTags(fn ($node) => new TagAwareAdapter(logged(new RedisAdapter(redis($node), 'app')))),
     'memcached_versioned_tags' => fn () => useTags(
         fn ($node) => new TagAwareAdapter(logged(new MemcachedAdapter(memcached($node), 'app')))
