@@ -5,6 +5,7 @@ import time
 from pathlib import Path
 
 from Tests.System.cases import (
+    access,
     across_keys,
     binary_keys,
     bitmaps,
@@ -12,6 +13,7 @@ from Tests.System.cases import (
     client_memory,
     clients,
     commands,
+    dead_clients,
     departures,
     eviction,
     fields,
@@ -79,7 +81,16 @@ CASES = {
         churn.limiter_memory,
         eviction.locks_on_full_cache,
         eviction.locks_among_lookalikes,
+        eviction.locks_through_turnover,
+        eviction.burst_with_hash_tag,
         eviction.tag_indexes,
+        access.reloaded_users,
+        access.ports_beside_password,
+        access.metrics_token,
+        access.memcached_database,
+        dead_clients.stuck_downloads,
+        dead_clients.refused_uploads,
+        dead_clients.reset_readers,
         large_collections.large_collections,
         bitmaps.bloom_filter,
         overload.many_large_writers,

@@ -91,7 +91,7 @@ def tag_rights(stage: Stage) -> None:
     """A user who may not delete a key cannot invalidate it by its tag, alone or in a transaction."""
     users = stage.enter_context(tempfile.NamedTemporaryFile("w", prefix="gridcache-"))  # noqa: SIM115
     print(USERS.strip(), file=users, flush=True)
-    nodes = stage.cluster(2, ["--resp-users-file", users.name]).nodes
+    nodes = stage.cluster(2, ["--resp-users-file", users.name, *stage.secret()]).nodes
     owner, keys = stage.client(nodes[0]), [f"billing:{number}" for number in range(100)]
     owner.expect("OK", "AUTH", "owner", "secret")
     ways: dict[str, list[Command]] = {

@@ -57,6 +57,35 @@ def locks_on_full_cache(stage: Stage) -> None:
     stage.report(f"{kept} of {len(old)} older values stay", holds=0 < kept < len(old))
 
 
+def locks_through_turnover(stage: Stage) -> None:
+    """Held locks outlive six times the capacity in values that are read."""
+    first, second = map(stage.client, stage.cluster(flags=SMALL_MEMORY).nodes[:2])
+    value = stage.dice.randbytes(stage.vary(4000))
+    locks = [
+        LOCKS[kind](f"{kind}:{n}") for kind in ("SET NX EX", "SETNX", "script") for n in range(LOCK_COUNT)
+    ]
+    first.perform(locks)
+    for start in range(0, 6 * CAPACITY_IN_BYTES // len(value), 250):
+        keys = [f"page:{start + number}" for number in range(250)]
+        second.store(keys, value)
+        second.perform(("GET", key) for key in keys)
+    granted = sum(reply in ("OK", 1) for reply in second.perform(locks))
+    stage.report(f"{granted} of {len(locks)} were granted again", holds=granted == 0)
+
+
+def burst_with_hash_tag(stage: Stage) -> None:
+    """On a node full of unread entries, new keys with one hash tag stay as others do."""
+    client = stage.client(stage.cluster(1, ["--storage-max-memory-mb", "256"]).nodes[0])
+    value = stage.dice.randbytes(stage.vary(4000))
+    capacity = (256 << 20) // len(value)
+    client.store([f"old:{number}" for number in range(capacity * 3 // 2)], value)
+    time.sleep(2)
+    keys = [f"{{tenant}}:{number}" for number in range(capacity // 4)]
+    client.store(keys, value)
+    missing = len(keys) - client.count_present(keys)
+    stage.report(f"{missing} of {len(keys)} are gone", holds=missing <= len(keys) // 100)
+
+
 def locks_among_lookalikes(stage: Stage) -> None:
     """Locks outlive values of their own size at every owner, also after a leave and a join."""
     cluster = stage.cluster(flags=(*SMALL_MEMORY, *LOCAL_READS))

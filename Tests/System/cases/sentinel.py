@@ -242,7 +242,14 @@ def sentinel_with_tls(stage: Stage) -> None:
     users = stage.temporary_file("user app on >app ~* +@all -@admin +role\nuser admin on >admin ~* +@all\n")
     certificate = ("--resp-tls-certificate-file", f"{folder}/server.pem")
     nodes = _start(
-        stage, *certificate, "--resp-tls-key-file", f"{folder}/server.key", "--resp-users-file", users
+        stage,
+        *certificate,
+        "--resp-tls-key-file",
+        f"{folder}/server.key",
+        "--resp-users-file",
+        users,
+        "--insecure",
+        "true",
     )
 
     def log_in(node: Node, port_name: str, user: str = "app") -> RESPClient:

@@ -2,6 +2,7 @@
 
 import argparse
 import random
+import secrets
 import tempfile
 from collections.abc import Sequence
 from contextlib import ExitStack, closing
@@ -49,6 +50,10 @@ class Stage(ExitStack):
         file.write(text)
         file.flush()
         return file.name
+
+    def secret(self) -> Sequence[str]:
+        """The flags that authenticate members, which a cluster with users needs."""
+        return ["--network-secret-file", self.temporary_file(secrets.token_hex(32))]
 
     def vary(self, nominal: int) -> int:
         """Seed 1 gives the nominal size; others give 0.7 to 1.5 times that."""

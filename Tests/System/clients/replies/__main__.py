@@ -11,6 +11,8 @@ Valkey 9 and memcached. A plan that fails is shrunk, and printed with the comman
 With `--races`, the clients of a plan act at once: they send transactions, scripts, commands on several keys
 and locked sections, with short TTLs and in bursts. Valkey 9 must give the same replies and the same final
 state in some serial order that the consistency contract allows.
+
+With `--users`, a seed gives the ACL rules of a user, who must be permitted the same commands as on Valkey 9.
 """
 
 import argparse
@@ -20,7 +22,7 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 
 from Tests.System.clients import references
-from Tests.System.clients.replies import plan_search, race_search
+from Tests.System.clients.replies import permissions, plan_search, race_search
 from Tests.System.clients.replies.command_dice import CommandDice
 from Tests.System.clients.replies.command_forms import DUMPS, FORM_SETS
 from Tests.System.clients.replies.comparison import NOT_QUEUED, Comparison, DifferenceError, RoundingError
@@ -95,6 +97,8 @@ def compare(title: str, ports: tuple[int, int], options: argparse.Namespace) -> 
 
 
 def check(options: argparse.Namespace) -> list[str]:
+    if options.users:
+        return permissions.check(options)
     if options.races:
         return race_search.check(options)
     if options.plans:
@@ -128,6 +132,7 @@ if __name__ == "__main__":
     parser.add_argument("--types", nargs="+", choices=list(DUMPS), default=list(DUMPS), help="default: all")
     parser.add_argument("--without", nargs="+", default=[], metavar="COMMAND", help="leave these out")
     parser.add_argument("--error-kinds", action="store_true", help="compare only the first word of errors")
+    parser.add_argument("--users", type=program.positive, metavar="COUNT", help="compare ACL rules instead")
     plan_search.add_options(parser)
     race_search.add_options(parser)
     program.run(lambda: check(parser.parse_args()))
