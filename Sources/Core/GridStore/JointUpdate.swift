@@ -102,6 +102,7 @@ package struct JointUpdate {
     ) -> [StoreError?] {
         var failures: [StoreError?] = Array(repeating: nil, count: updates.count)
         var saved: [SavedEntry?]?
+        var created: [Int] = []
         defer { for shard in shards { shard.directory.endJointUpdate() } }
         for index in updates.indices {
             let update = updates[index]
@@ -135,6 +136,7 @@ package struct JointUpdate {
                         || update.deadline.map { $0 <= shard.table.fieldClock.time(at: now) } ?? false
                 }
                 var isLive = false
+                let wasHeld = held?.isValueless == false
                 let change = LabelledEntries(of: store).change(
                     of: held, hasEnded: hasEnded,
                     showsLabel: update.labelUse == .reads && held?.isLive(at: now) == true,
@@ -168,12 +170,19 @@ package struct JointUpdate {
                         encoding, at: now)
                 }
                 // Marks the entry as used, so that making room for these updates does not evict it.
-                if updates.count > 1 || store.shared.keySpaces.isLimited(spaceOf: key) {
-                    store.heldEntry(key, fingerprint)?.noteUse()
+                let isLimited = store.shared.keySpaces.isLimited(spaceOf: key)
+                if updates.count > 1 || isLimited, let entry = store.heldEntry(key, fingerprint) {
+                    if !wasHeld, !isLimited, entry.marks.contains(.newcomer) { created.append(index) }
+                    entry.noteUse()
                 }
             } catch {
                 failures[index] = error
             }
+        }
+        // Otherwise a bulk load would skip probation, and displace what is in use.
+        for index in created {
+            let key = updates[index].key
+            store.heldEntry(key.span, prepared[index].0)?.forgetUse()
         }
         return failures
     }

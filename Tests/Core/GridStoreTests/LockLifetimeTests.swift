@@ -156,6 +156,22 @@ struct LockLifetimeTests {
         store.checkInvariants()
     }
 
+    @Test("A scan that is written in transactions does not displace what is read")
+    func scanInTransactions() throws {
+        let value = noise(byteCount: 2_000, seed: 1)
+        try store.fill("hot", percentage: 50, with: value, reading: true)
+        let hot = (0..<store.liveEntryCount).map { bytes("hot:\($0)") }
+
+        for number in 0..<300 {
+            let updates = (0..<4).map { PlannedUpdate(key: bytes("scan:\(number):\($0)"), newValue: value) }
+            _ = JointUpdate(of: store).make(updates, at: start) { _, _, _ in
+                .store(version: version(1), expiry: nil)
+            }
+        }
+
+        #expect(store.heldCount(of: hot) > hot.count * 9 / 10)
+    }
+
     @Test("A scan of small values with a TTL does not displace what is read")
     func scanOfLookalikes() throws {
         let value = noise(byteCount: 36, seed: 1)
