@@ -38,7 +38,8 @@ struct KeyListings: Sendable {
             if cursor == nil { listed[pattern] = [] }
             listed[pattern]?.formUnion(named)
             guard found.next == nil else { break }
-            let matching = copies.indices.filter { pattern?.matches(keys[$0].span) ?? true }
+            let matching = zip(copies.indices, keys).filter { _, key in pattern?.matches(key.span) ?? true }
+                .map(\.0)
             // The earlier pages of a listing that another call has begun are unknown, but had no key that this run has created.
             let earlier = listed[pattern] ?? Set(named + matching.filter { copies[$0].original != nil })
             found.keys += matching.filter { copies[$0].current != nil && !earlier.contains($0) }.map {

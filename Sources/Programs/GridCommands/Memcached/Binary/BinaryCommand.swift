@@ -1,4 +1,4 @@
-private import GridIdentity
+import GridIdentity
 import GridReplication
 
 /// A request of the binary protocol of memcached, carried out by the same operations as the text commands.
