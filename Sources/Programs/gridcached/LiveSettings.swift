@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridIdentity
+import GridNode
 import GridRuntime
 import GridStore
 

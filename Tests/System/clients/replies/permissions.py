@@ -61,6 +61,15 @@ def _verdict(reply: Reply) -> str:
     return "command" if "to run" in reply.message else reply.message.split()[-1]
 
 
+def _is_malformed(command: Command, valkey: RESPClient) -> bool:
+    """Such a command does nothing, whichever keys a server takes it to name."""
+    reply = valkey.pipeline([("AUTH", "default", "any"), ("MULTI",), command, ("EXEC",)])[-1]
+    error = reply[0] if isinstance(reply, list) else reply
+    return isinstance(error, ErrorReply) and any(
+        words in error.message for words in ("EXECABORT", "syntax error", "not an integer")
+    )
+
+
 def _ask(client: RESPClient, user: str, commands: list[Command]) -> list[str]:
     replies = client.pipeline([("AUTH", user, "secret"), ("MULTI",), *commands, ("DISCARD",)])
     return [_verdict(reply) for reply in replies[2:-1]]
@@ -97,7 +106,7 @@ def check(options: argparse.Namespace) -> list[str]:
                 expected, found = (_ask(client, f"u{seed}", commands) for client in (valkey, node))
                 verdicts += expected
                 for command, theirs, ours in zip(commands, expected, found, strict=True):
-                    if theirs != ours and "invalid" not in (theirs, ours):
+                    if theirs != ours and not _is_malformed(command, valkey):
                         text = f"seed {seed}, {' '.join(rules[2:])}: {spell(command)}: {ours}, not {theirs}"
                         findings.setdefault(str(command[0]), text)
     print({verdict: verdicts.count(verdict) for verdict in sorted(set(verdicts))}, flush=True)
