@@ -400,6 +400,11 @@ resp:
   # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
   memcached_addr: off
 
+  # Logical database that memcached clients use, and that their flush_all empties; use the same on
+  # all nodes.
+  # Allowed: an integer from 0 to 15.
+  memcached_database: 0
+
   # Listen address for Redis Sentinel clients; off disables it, and port 0 picks a free port.
   # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
   sentinel_addr: off

@@ -66,7 +66,8 @@ def _is_malformed(command: Command, valkey: RESPClient) -> bool:
     reply = valkey.pipeline([("AUTH", "default", "any"), ("MULTI",), command, ("EXEC",)])[-1]
     error = reply[0] if isinstance(reply, list) else reply
     return isinstance(error, ErrorReply) and any(
-        words in error.message for words in ("EXECABORT", "syntax error", "not an integer")
+        words in error.message
+        for words in ("EXECABORT", "syntax error", "not an integer", "Invalid bitfield", "at least 1")
     )
 
 
