@@ -172,7 +172,7 @@ package struct JointUpdate {
                 // Marks the entry as used, so that making room for these updates does not evict it.
                 let isLimited = store.shared.keySpaces.isLimited(spaceOf: key)
                 if updates.count > 1 || isLimited, let entry = store.heldEntry(key, fingerprint) {
-                    if !wasHeld, !isLimited, entry.marks.contains(.newcomer) { created.append(index) }
+                    if !wasHeld, !isLimited { created.append(index) }
                     entry.noteUse()
                 }
             } catch {

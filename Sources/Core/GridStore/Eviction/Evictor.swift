@@ -197,7 +197,8 @@ struct Evictor {
         guard isInFirstRound || table.sums.probationByteCount > 0, table.hasEvictableValues else {
             return nil
         }
-        return unreadVictimTime ?? WallTime(milliseconds: 0)
+        var first = ArenaPosition()
+        return unreadVictimTime ?? table.arena.nextEntry(from: &first)?.0.version.timestamp.wall
     }
 
     private mutating func dropUnread(for need: MemoryNeed, at now: WallTime, _ table: inout EntryTable)
@@ -208,6 +209,11 @@ struct Evictor {
         reprieveCount = 0
         while visitedCount < Self.gentleEntryCount, unreadTime(in: table) != nil {
             if closeGaps(for: need, &table) || isMet(need, &table) { return true }
+            // In its second round the hand would evict entries in use, whose reference bits it has just cleared.
+            if isInFirstRound, table.arena.firstPage(from: handPageNumber, where: { $0.use != .none }) == nil
+            {
+                isInFirstRound = false
+            }
             visitedCount +=
                 1
                 + (isInFirstRound
