@@ -29,7 +29,8 @@ private let recordedSpecifications = [
     "bitpos -3 [readonly] 1 1 1 [@read @bitmap @slow]",
     "getbit 3 [readonly fast] 1 1 1 [@read @bitmap @fast]",
     "setbit 4 [write denyoom] 1 1 1 [@write @bitmap @slow]",
-    "wait 3 [noscript] 0 0 0 [@slow @connection]",
+    // As in Valkey; Redis 7.0 lacks `@blocking`.
+    "wait 3 [noscript] 0 0 0 [@slow @blocking @connection]",
     "spublish 3 [pubsub loading stale fast] 1 1 1 [@pubsub @fast]",
     "ssubscribe -2 [pubsub noscript loading stale] 1 -1 1 [@pubsub @slow]",
     "sunsubscribe -1 [pubsub noscript loading stale] 1 -1 1 [@pubsub @slow]",

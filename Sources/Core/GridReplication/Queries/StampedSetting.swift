@@ -37,7 +37,8 @@ extension WireWriter {
     package mutating func write(_ setting: StampedSetting) {
         write(setting.stamp)
         write(setting.value)
-        if setting.name != .keyEvents { write(setting.name.rawValue) }
+        let number = setting.name.rawValue
+        if number != 0 { write(number) }
     }
 }
 

@@ -2,25 +2,20 @@
 ///
 /// It bypasses the command table, so that neither `MONITOR` nor the slow log shows the password.
 struct TextLogin {
-    private let name: String
-    private let password: [UInt8]
-
-    /// Returns `nil` for any other request, and for a client that has a user.
+    /// Returns `false`, having done nothing, for any other request and for a client that has a user.
     @inline(never)
-    init?(_ request: RESPRequest, of client: borrowing ClientState) {
+    static func perform(_ request: RESPRequest, for client: inout ClientState) -> Bool {
         guard client.user == nil, client.configuration.dialect == .memcached, client.binaryFrame == nil,
             request.refusal == nil, request.count > 5, request.isKeyword("SET", at: 0)
-        else { return nil }
+        else { return false }
         let words = request.bytes(at: request.count - 1).split(separator: UInt8(ascii: " "), maxSplits: 1)
-        guard words.count == 2 else { return nil }
-        (name, password) = (String(decoding: words[0], as: UTF8.self), Array(words[1]))
-    }
-
-    func perform(for client: inout ClientState) {
-        guard let user = try? client.authenticate(name, password) else {
-            return client.write(CommandError("CLIENT_ERROR authentication failure"))
+        guard words.count == 2 else { return false }
+        if let user = try? client.authenticate(String(decoding: words[0], as: UTF8.self), Array(words[1])) {
+            client.become(user)
+            client.writeLine("STORED")
+        } else {
+            client.write(CommandError("CLIENT_ERROR authentication failure"))
         }
-        client.become(user)
-        client.writeLine("STORED")
+        return true
     }
 }

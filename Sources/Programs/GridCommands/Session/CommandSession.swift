@@ -108,12 +108,8 @@ package struct CommandSession: ~Copyable {
 
     /// Applies the users' current rules; returns `false` if the connection has to be closed.
     package mutating func followUsers(isMonitoring: Bool = false) -> Bool {
-        let change = UserChange(of: client, isWaiting: isMonitoring || isBlocking)
-        if case .rules(let user) = change {
-            client.become(user)
-            directByteCount = 0
-        }
-        return change != .end
+        directByteCount = 0
+        return UserChange(isWaiting: isMonitoring || isBlocking).apply(to: &client)
     }
 
     /// Whether the session waits for answers to cache requests, which arrive within the request timeouts.
@@ -221,11 +217,7 @@ package struct CommandSession: ~Copyable {
                 phase = .closing
                 continue
             }
-            if _slowPath(isUnheard), !client.transaction.isQueueing,
-                table.specification(of: parser.request)?.flags.contains(.readsOnly) == true
-            {
-                continue
-            }
+            if _slowPath(isUnheard), parser.request.onlyReads(in: table, for: client) { continue }
             if let replica,
                 pipeline.take(from: parser, for: &client, at: replica, tally, now, waking: &wokenOutboxes)
             {
@@ -273,10 +265,7 @@ package struct CommandSession: ~Copyable {
             phase = .aborted
             return .abort
         }
-        if client.isRestricted, let login = TextLogin(parser.request, of: client) {
-            login.perform(for: &client)
-            return nil
-        }
+        if client.isRestricted, TextLogin.perform(parser.request, for: &client) { return nil }
         do throws(CommandError) {
             if case .itemTooLong(let line) = parser.request.refusal {
                 return carryOut(try client.refuseItem(RESPRequest(arguments: line)))
@@ -432,12 +421,7 @@ package struct CommandSession: ~Copyable {
         (phase, client.now) = (.ready, now)
         // The time spent blocked does not count as latency.
         if call.beganAt != nil { call.beganAt = tally.clock() }
-        guard interruption != nil || blocking.end.map({ $0 <= now }) == true else {
-            return followUp = blocking.attempt(&client)
-        }
-        if interruption == .departure { client.isDeserted = true }
-        guard interruption == .error else { return client.reply.writeNullArray() }
-        client.write(CommandError("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
+        followUp = blocking.resume(after: interruption, &client)
     }
 
     /// The part of each value that the command in progress needs to read.
@@ -486,6 +470,28 @@ package struct CommandSession: ~Copyable {
         } else {
             client.write(answer)
         }
+    }
+}
+
+extension RESPRequest {
+    @inline(never)
+    fileprivate func onlyReads(in table: CommandTable, for client: borrowing ClientState) -> Bool {
+        !client.transaction.isQueueing && table.specification(of: self)?.flags.contains(.readsOnly) == true
+    }
+}
+
+extension Blocking {
+    /// Tries the command again, or ends it if it is interrupted or its time is over.
+    fileprivate func resume(after interruption: Interruption?, _ client: inout ClientState) -> CommandOutcome?
+    {
+        guard interruption != nil || end.map({ $0 <= client.now }) == true else { return attempt(&client) }
+        if interruption == .departure { client.isDeserted = true }
+        if interruption == .error {
+            client.write(CommandError("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
+        } else {
+            client.reply.writeNullArray()
+        }
+        return nil
     }
 }
 
