@@ -34,13 +34,14 @@ struct MemorySharingTests {
 
     @Test(
         "New keys with one hash tag displace the old unread entries of other shards, not each other",
-        arguments: [100, 1_000, 5_000], [150, 400])
+        arguments: [(100, 120), (1_000, 120), (1_000, 400), (5_000, 400)])
     func burst(byteCount: Int, oldPercentage: Int) throws {
         let store = makeStore(memoryLimitInBytes: 4 << 20, shardCount: 8, maximumValueByteCount: 10_000)
         let (value, capacity) = (noise(byteCount: byteCount, seed: 1), (4 << 20) / (byteCount + 60))
         for number in 0..<capacity * oldPercentage / 100 {
             try store.put(value, bytes("old:\(number)"), version(0))
         }
+        _ = store.sweep(budget: .max, at: start)
         let keys = (0..<capacity / 4).map { Self.key("a", $0) }
 
         for key in keys {

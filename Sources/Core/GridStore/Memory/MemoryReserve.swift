@@ -11,8 +11,8 @@ final class MemoryReserve: Sendable {
     /// The overdrawn bytes that could not be repaid since the reserve was last seen to be non-negative.
     private let unpaid = Atomic<Int>(0)
 
-    /// When the oldest unread entries that a shard can spare were written, in milliseconds.
-    private let oldestUnread = Atomic<UInt64>(0)
+    /// When the oldest unread entries that a shard can spare were written, in milliseconds, as of the last sweep or loan.
+    private let oldestUnread = Atomic<UInt64>(.max)
     private let owesUnread = Atomic(false)
 
     /// Whether some shard can spare unread entries that are more than twice as old as one written at `time`.
