@@ -33,6 +33,7 @@ runs:
     seed: 1
     cause: after a rolling deploy nobody remembered who had been away, and deleted keys came back
   - { scenario: flapping-switch, seed: 42 }
+  - { scenario: full-rollout, seed: 42 }
   - { scenario: healthy, seed: 42 }
   - { scenario: hot-key, seed: 42 }
   - scenario: large-collections

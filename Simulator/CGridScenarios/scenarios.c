@@ -18,6 +18,7 @@ static const unsigned char scenarios[] = {
 #embed "../../configs/simulator/crash-restart.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/deploy-while-absent.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/flapping-switch.yaml" suffix(, '\f', )
+#embed "../../configs/simulator/full-rollout.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/healthy.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/hot-key.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/large-collections.yaml" suffix(, '\f', )

@@ -126,7 +126,13 @@ final class ModelCluster {
         func ask(_ owner: UInt16) {
             guard let node = nodes[Int(owner)] else { return }
             askedCount += 1
-            if node.entry(for: request, isRead: true, at: now) != nil { isFound = true }
+            guard let entry = node.entry(for: request, isRead: true, at: now) else { return }
+            isFound = true
+            guard node.takeHotReport() else { return }
+            for case let other? in owners.map({ nodes[Int($0)] }) where !other.markHot(request) {
+                other.put(entry.metadata, byteCount: entry.byteCount, for: request, at: now)
+                other.markHot(request)
+            }
         }
         let isLocal = !shape.asksPrimaries && owners.contains(entry)
         if isLocal { ask(entry) }
@@ -192,7 +198,9 @@ final class ModelCluster {
     func restoreFromSnapshot(at now: WallTime) {
         let saved = exchange(&nodes, with: entryNodes.map { _ in emptyNode() })
         for slot in owners.indices {
-            _ = copy(slot, from: [saved[Int(owners[slot][0])]], to: Array(owners[slot]), at: now)
+            _ = copy(
+                slot, from: [saved[Int(owners[slot][0])]], to: Array(owners[slot]), passesHeat: false, at: now
+            )
         }
     }
 
@@ -228,16 +236,20 @@ final class ModelCluster {
     }
 
     /// Returns how many bytes were sent.
-    private func copy(_ slot: Int, from sources: [ModelNode?], to targets: [UInt16], at now: WallTime) -> Int
-    {
+    private func copy(
+        _ slot: Int, from sources: [ModelNode?], to targets: [UInt16], passesHeat: Bool = true,
+        at now: WallTime
+    ) -> Int {
         var byteCount = 0
         for key in keys(of: slot) {
             guard
                 let entry = sources.lazy.compactMap({ $0?.entry(for: key, isRead: false, at: now) }).first(
                     where: { _ in true })
             else { continue }
+            let isHot = passesHeat && sources.contains { $0?.isHot(key) == true }
             for target in targets {
                 nodes[Int(target)]?.put(entry.metadata, byteCount: entry.byteCount, for: key, at: now)
+                if isHot { nodes[Int(target)]?.markHot(key) }
             }
             byteCount += (entry.byteCount + Int(key.keyByteCount)) * targets.count
         }

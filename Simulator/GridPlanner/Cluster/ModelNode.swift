@@ -37,6 +37,7 @@ final class ModelNode {
                     : settings.maximumValueByteCount,
                 tombstoneGracePeriod: settings.tombstoneGracePeriod, hashSeed: seed))
         isAlone = shape.nodeCount == 1
+        HotEntries(of: store).note(areReplicated: shape.copyCount > 1)
         // Real digests are at least as large as these and at most in proportion to the keys; this is the geometric mean.
         digestShare = scale.squareRoot()
         if !isAlone { _ = store.prepareDigests(at: WallTime(milliseconds: 0)) }
@@ -73,6 +74,26 @@ final class ModelNode {
             metadata: metadata,
             at: now)
         return outcome != nil
+    }
+
+    /// Whether the latest read has made its entry hot.
+    func takeHotReport() -> Bool {
+        let entries = HotEntries(of: store)
+        return entries.hasReports && !entries.takeReports().isEmpty
+    }
+
+    func isHot(_ request: SampledRequest) -> Bool {
+        _ = spellKey(of: request)
+        let key = key
+        return HotEntries(of: store).contains(key.span, in: KeySlot(index: request.slot))
+    }
+
+    /// Returns whether the node holds an entry to mark.
+    @discardableResult
+    func markHot(_ request: SampledRequest) -> Bool {
+        _ = spellKey(of: request)
+        let key = key
+        return HotEntries(of: store).mark(key.span, in: KeySlot(index: request.slot))
     }
 
     /// Forgets the request's key without a tombstone.

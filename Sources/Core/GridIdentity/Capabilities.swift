@@ -96,6 +96,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let awaitsCalls = Capabilities(rawValue: 549_755_813_888)
     /// Shared settings with a name: the eviction policy, and the time of a delayed flush.
     package static let namedSettings = Capabilities(rawValue: 1_099_511_627_776)
+    /// Reports of hot keys, and the return of hot entries to an owner that lacks them.
+    package static let hotKeys = Capabilities(rawValue: 2_199_023_255_552)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -105,6 +107,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
         .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
         .watchDeadlines, .messageBatches, .jointTransactions, .slotClaims, .prompts, .requestChains,
-        .longLocks, .sparedLocks, .namedSettings,
+        .longLocks, .sparedLocks, .namedSettings, .hotKeys,
     ]
 }

@@ -41,6 +41,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private var removals: RemovalHorizon
     private var confirmation: SlotConfirmation
     private var copyLeases: CopyLeases
+    private var hotKeys: HotKeyReporter
+    private var refill: HotKeyRefill
     private var traces = RequestTraces()
     private var ownership = Ownership.none
     /// The ID of the next operation or cluster query of a user.
@@ -70,6 +72,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         removals = RemovalHorizon(replica: replica, configuration: configuration)
         confirmation = SlotConfirmation(replica: replica, configuration: configuration)
         copyLeases = CopyLeases(replica: replica, writeTimeout: configuration.writeTimeout)
+        hotKeys = HotKeyReporter(replica: replica)
+        refill = HotKeyRefill(replica: replica, configuration: configuration)
         sender = ReplicationSender(replica: replica, configuration: configuration)
         receiver = ReplicationReceiver(replica: replica, configuration: configuration)
         queries = ClusterQueries(replica: replica, configuration: configuration)
@@ -97,7 +101,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             next = min(
                 min(next, min(copyLeases.nextDeadline, receiver.nextDeadline)),
                 min(removals.nextDeadline, rpc.links.answersAreDueAt))
-            next = min(next, confirmation.nextDeadline)
+            next = min(min(next, confirmation.nextDeadline), min(hotKeys.nextDeadline, refill.nextDeadline))
             if polls.count > 0 { next = min(next, polls.nextDeadline) }
             return next == .distantFuture ? nil : next
         }
@@ -170,6 +174,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         confirmation.reachedDeadline(over: &rpc, at: now)
         confirmation.claim(at: now)
         copyLeases.reachedDeadline(over: &rpc, at: now)
+        hotKeys.reachedDeadline(over: &rpc, at: now)
+        refill.reachedDeadline(over: &rpc, at: now)
         receiver.reachedDeadline(over: &rpc, at: now)
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
         replica.sendInvalidations(waking: &rpc.effects.wokenOutboxes)
@@ -617,6 +623,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case DataKind.messages, DataKind.publish, DataKind.publishToShard:
             try MessageReceiver(replica: replica, configuration: configuration)
                 .serve(message, &reader, over: &rpc, at: now)
+        case DataKind.hotKeys: try hotKeys.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.missingHotKeys: try refill.serveRequest(message, &reader, over: &rpc, at: now)
+        case DataKind.hotEntries: try refill.serveEntries(message, &reader, at: now)
         case DataKind.trace: traces.announce(header.request, on: link, try reader.readTraceContext())
         case _ where DataKind.isAnswer(kind): try receiveAnswer(message, &reader, at: now)
         default: rpc.decline(kind: kind, header, on: link, at: now)
@@ -625,6 +634,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         replica.sendInvalidations(waking: &rpc.effects.wokenOutboxes)
         removals.claim(at: now)
         confirmation.claim(at: now)
+        hotKeys.claim(at: now)
         resumeDegradedReads(at: now)
     }
 
@@ -666,6 +676,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
             boundedReads.receive(try reader.readWatermark(), to: key, over: &rpc, at: now)
         case .removalHorizon where kind == DataKind.watermarkAnswer:
             removals.receive(try reader.readWatermark(), to: key)
+        case .hotKeyRefill where kind == DataKind.watermarkAnswer:
+            refill.receive(try reader.readWatermark(), to: key, over: &rpc, at: now)
         case .slotClaim where kind == DataKind.slotClaimAnswer: try confirmation.receive(&reader, to: key)
         case .flush(let flush, let node) where kind == DataKind.flushAnswer:
             fences.receive(try reader.readFlushAnswer(), from: node, for: flush, over: &rpc, at: now)
@@ -704,7 +716,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .comparison(let outbox) where kind == DataKind.discardAnswer:
             sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .requestBatch, .read, .boundedRead, .watermark, .flush, .barrier, .clusterQuery, .batch,
-            .indirectBatch, .sharedPoll, .messages, .indirectMessages, .slotClaim,
+            .indirectBatch, .sharedPoll, .messages, .indirectMessages, .slotClaim, .hotKeyRefill,
             .comparison, .invalidation, .fences, .changes, .removalHorizon, .visibility, .invalidations:
             return
         }
@@ -726,6 +738,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             boundedReads.receive(nil, from: node, for: read, over: &rpc, at: now)
         case .watermark: boundedReads.receive(nil, to: key, over: &rpc, at: now)
         case .removalHorizon: removals.receive(nil, to: key)
+        case .hotKeyRefill: refill.receive(nil, to: key, over: &rpc, at: now)
         case .slotClaim: confirmation.fail(over: &rpc)
         case .write(let question):
             writes.fail(question, wasSent: wasSent, over: &rpc, at: now)
@@ -779,6 +792,8 @@ extension PeerRequest {
         case watermark
         /// A request for a member's watermark, on behalf of the ``RemovalHorizon``.
         case removalHorizon
+        /// A request for a member's watermark, on behalf of the ``HotKeyRefill``.
+        case hotKeyRefill
         case slotClaim
         case write(WriteCoordinator.Question)
         case flush(FlushCoordinator.Key, node: UInt16)

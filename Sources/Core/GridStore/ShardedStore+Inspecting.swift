@@ -44,8 +44,8 @@ extension ShardedStore {
             let ended = shard.table.endedMetadata(of: entry, in: extent)
             if let now {
                 let outcome = ended != nil ? .expired : ReadOutcome(reading: entry, shared.tags) { $0 <= now }
-                let hitCount = shard.count(outcome, of: fingerprint)
-                if outcome == .hit, HotKeys.isNoted(hitCount) { reader.noteHotKey(key, fingerprint) }
+                let count = shard.count(outcome, of: fingerprint)
+                if outcome == .hit, let entry { reader.noteHit(of: entry, key, fingerprint, number: count) }
             }
             if let ended {
                 body(ended, Span())
@@ -85,6 +85,18 @@ extension ShardedStore {
         extent: (_ key: Span<UInt8>, Version) -> CollectionExtent = { _, _ in .whole },
         _ body: (_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>) -> Void
     ) -> ScanCursor? {
+        scanForHandoff(slot: slot, from: cursor, to: end, limit: limit, byteLimit: byteLimit, extent: extent)
+        {
+            key, metadata, stored, _ in body(key, metadata, stored)
+        }
+    }
+
+    /// Scans a slot, and also tells `body` whether each entry is one of the ``HotEntries``.
+    package func scanForHandoff(
+        slot: KeySlot, from cursor: ScanCursor, to end: ScanCursor?, limit: Int = .max, byteLimit: Int,
+        extent: (_ key: Span<UInt8>, Version) -> CollectionExtent,
+        _ body: (_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>, _ isHot: Bool) -> Void
+    ) -> ScanCursor? {
         precondition(limit > 0, "a scan of \(limit) entries")
         let shard = shard(of: slot)
         var (count, byteCount) = (0, 0)
@@ -96,7 +108,7 @@ extension ShardedStore {
                 let extent = entry.isCollection ? extent(unsafe entry.keyBytes.span, entry.version) : .whole
                 entry.visitPortableForm(settings.dictionary, shared.tags, extent: extent) {
                     byteCount += Entry.headerByteCount + entry.keyByteCount + $1.count
-                    body(unsafe entry.keyBytes.span, $0, $1)
+                    body(unsafe entry.keyBytes.span, $0, $1, entry.wasHotLately)
                 }
                 count += 1
                 return count < limit && byteCount < byteLimit

@@ -10,14 +10,15 @@ extension ShardedStore {
     /// tombstone before a value). So it is commutative, associative and idempotent, whatever the clock says. The
     /// value of a tombstone is ignored, and so is an entry behind a flush fence.
     ///
-    /// Unless `refillsEvicted`, an entry for an absent key is ignored if an entry at least as recent was evicted from its slot, which
-    /// may have been a newer version of the same key. If `isAdmitted`, the ``Admission`` check is skipped.
+    /// An entry for an absent key is ignored if an entry at least as recent was evicted from its slot, which may have been a newer
+    /// version of the same key; evictions of entries stamped up to `excluded` do not count. If `isAdmitted`, the ``Admission`` check is
+    /// skipped.
     ///
     /// - Throws: ``StoreError`` when a limit is exceeded or compressed bytes are corrupt. If there is no room, the key's older entry is
     ///   evicted too, because a miss is better than an outdated value.
     package func merge(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
-        refillsEvicted: Bool = true, isAdmitted: Bool = false,
+        despiteEvictionsUpTo excluded: HybridTimestamp = .maximum, isAdmitted: Bool = false,
         at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         try configuration.check(key: key, valueByteCount: stored.count)
@@ -31,23 +32,23 @@ extension ShardedStore {
             }
             if metadata.isCollection {
                 return try CollectionEntries(of: self).merge(
-                    stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now
+                    stored, forKey: key, in: slot, metadata: metadata, despiteEvictionsUpTo: excluded, at: now
                 )
             }
             if metadata.isLabelled {
                 return try LabelledEntries(of: self).merge(
-                    stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now
+                    stored, forKey: key, in: slot, metadata: metadata, despiteEvictionsUpTo: excluded, at: now
                 )
             }
             if settings.dictionary.covers(byteCount: stored.count), metadata.encoding == .raw,
                 !metadata.isTombstone
             {
                 return try compressAndMerge(
-                    stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now
+                    stored, forKey: key, in: slot, metadata: metadata, despiteEvictionsUpTo: excluded, at: now
                 )
             }
             return try mergeChecked(
-                stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now)
+                stored, forKey: key, in: slot, metadata: metadata, despiteEvictionsUpTo: excluded, at: now)
         } catch {
             let fingerprint = settings.fingerprint(of: key, in: slot)
             shard(of: slot).withLock { $0.evict(key, fingerprint, olderThan: metadata.version) }
@@ -116,12 +117,12 @@ extension ShardedStore {
     @inline(never)
     private func compressAndMerge(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
-        refillsEvicted: Bool, at now: WallTime
+        despiteEvictionsUpTo excluded: HybridTimestamp, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         try compressor.withStoredForm(of: value) { (stored, encoding) throws(StoreError) in
             try mergeChecked(
                 stored, forKey: key, in: slot, metadata: metadata.encoded(as: encoding),
-                refillsEvicted: refillsEvicted, at: now)
+                despiteEvictionsUpTo: excluded, at: now)
         }
     }
 
@@ -192,12 +193,12 @@ extension ShardedStore {
 
     func mergeChecked(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
-        refillsEvicted: Bool = true, at now: WallTime
+        despiteEvictionsUpTo excluded: HybridTimestamp = .maximum, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let fingerprint = settings.fingerprint(of: key, in: slot)
         defer { trim(afterWriting: key, at: now) }
         return try shard(of: slot).withLock { (shard) throws(StoreError) in
-            if !refillsEvicted, shard.table.mayHaveEvicted(key, fingerprint, since: metadata.version) {
+            if shard.table.mayHaveEvicted(key, fingerprint, since: metadata.version, after: excluded) {
                 return .superseded
             }
             return try shard.admit(stored, metadata, forKey: key, fingerprint, at: now)

@@ -14,6 +14,7 @@ package struct HybridTimestamp: Hashable, Comparable, Sendable {
 
     /// Before every stamp that a clock gives.
     package static let zero = HybridTimestamp(packed: 0)
+    package static let maximum = HybridTimestamp(packed: .max)
 
     @inlinable
     package init(packed: UInt64) {

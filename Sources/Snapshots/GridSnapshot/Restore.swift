@@ -61,7 +61,8 @@ final class Restore: Sendable {
             } merge: { [self, store = replica.store] key, slot, metadata, stored, wall in
                 do throws(StoreError) {
                     let outcome = try store.merge(
-                        stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: false, at: wall)
+                        stored, forKey: key, in: slot, metadata: metadata, despiteEvictionsUpTo: .zero,
+                        at: wall)
                     return outcome == .applied || outcome == .alreadyHeld
                 } catch {
                     // The restore skips an entry that exceeds a limit of this member.

@@ -227,7 +227,7 @@ struct NearCopyTests {
             _ = try store.merge(
                 value.span, forKey: key.span, in: KeySlot(of: key.span),
                 metadata: EntryMetadata(version: version),
-                refillsEvicted: true, at: wall)
+                despiteEvictionsUpTo: .maximum, at: wall)
         }
         try put(key)
         holders.add(outbox, ofKey: key.span, in: store)

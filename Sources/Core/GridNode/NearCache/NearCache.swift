@@ -42,7 +42,12 @@ package final class NearCache: Sendable {
         var copy: Copy?
         /// The revision of the fences at which none covered the copy.
         var revision = UInt64.max
+        /// How many reads the copy has served; it wraps around.
+        var readCount: UInt8 = 0
     }
+
+    /// The owners do not see the reads of a copy, so it is reported as hot at this ``Place/readCount``.
+    private static let hotReadCount: UInt8 = 4
 
     package let settings: NearCacheSettings
 
@@ -84,12 +89,16 @@ package final class NearCache: Sendable {
         guard isEnabled else { return nil }
         let (hash, fences) = (Self.hash(of: key), LabelledEntries(of: store).fences)
         let revision = fences.revision &+ store.flushRevision
+        var isHot = false
+        defer { if _slowPath(isHot) { HotEntries(of: store).report(key) } }
         return places.use(hash) { place -> Copy? in
             let leaseEnd = min(place.source.wallEnd, place.primary?.wallEnd ?? .maximum)
             guard let copy = place.copy, place.source.generation(at: now) == place.generation,
                 place.primary.map({ $0.generation(at: now) != nil }) ?? true, copy.hasKey(key),
                 !hasPassed(mayBeExpired ? leaseEnd : min(leaseEnd, copy.entry.expiry ?? leaseEnd))
             else { return nil }
+            place.readCount &+= 1
+            isHot = place.readCount == Self.hotReadCount
             guard place.revision != revision else { return copy }
             guard copy.entry.parsedLabel.map(fences.covers) != true,
                 !store.isFlushed(copy.entry.version, ofKey: key)

@@ -92,9 +92,10 @@ struct PeerRPC: ~Copyable {
 
     /// Sends a message whose answer nobody waits for; it is lost when the member cannot be reached now.
     mutating func tell(
-        _ address: NodeAddress, kind: UInt8, at now: Moment, _ payload: (inout WireWriter) -> Void
+        _ address: NodeAddress, kind: UInt8, isBulk: Bool = false, at now: Moment,
+        _ payload: (inout WireWriter) -> Void
     ) {
-        guard send(kind: kind, as: 0, to: address, at: now, payload) != nil else { return }
+        guard send(kind: kind, as: 0, to: address, isBulk: isBulk, at: now, payload) != nil else { return }
         statistics.sentMessageCount += 1
     }
 

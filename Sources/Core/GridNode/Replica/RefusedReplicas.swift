@@ -39,14 +39,14 @@ final class RefusedReplicas: Sendable {
     @inline(never)
     func merge(
         _ key: Span<UInt8>, in slot: KeySlot, _ metadata: EntryMetadata, _ stored: Span<UInt8>,
-        refillsEvicted: Bool, into replica: Replica, at wall: WallTime
+        despiteEvictionsUpTo excluded: HybridTimestamp, into replica: Replica, at wall: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let (store, isIncomplete) = (replica.store, replica.slots.isIncomplete(slot))
         // An entry that the policy never evicts must not be dropped because other keys of its slot were evicted.
         let isPinned = store.evictionScope == .expiringKeys && metadata.expiry == nil && !metadata.isTombstone
         let outcome = try store.merge(
             stored, forKey: key, in: slot, metadata: metadata,
-            refillsEvicted: refillsEvicted || isPinned && !isIncomplete, at: wall)
+            despiteEvictionsUpTo: isPinned && !isIncomplete ? .maximum : excluded, at: wall)
         // The store dropped the entry because it may be older than a refused one; report that to the sender as a refusal.
         if isIncomplete, outcome == .superseded, metadata.isLive(at: wall),
             store.metadata(forKey: key, in: slot) == nil, !store.isFlushed(metadata.version, ofKey: key)

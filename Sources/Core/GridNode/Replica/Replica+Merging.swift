@@ -39,14 +39,14 @@ extension Replica {
 
     /// Merges an entry that a peer sent in its stored form.
     ///
-    /// Unless it `refillsEvicted`, an entry that may be older than an evicted one is dropped as if it had been evicted, too.
+    /// An entry that may be older than one evicted with a stamp after `excluded` is dropped as if it had been evicted, too.
     package func merge(
         key: Span<UInt8>, in slot: KeySlot? = nil, metadata: EntryMetadata, stored: Span<UInt8>,
-        refillsEvicted: Bool = false, at wall: WallTime
+        despiteEvictionsUpTo excluded: HybridTimestamp = .zero, at wall: WallTime
     ) -> ReplicationReceipt {
         let receipt = EntryMerger(replica: self).merge(
             key: key, in: slot ?? KeySlot(of: key), metadata: metadata, stored: stored,
-            refillsEvicted: refillsEvicted, at: wall)
+            despiteEvictionsUpTo: excluded, at: wall)
         return receipt == .evicted ? .merged : receipt
     }
 
@@ -58,7 +58,7 @@ extension Replica {
         changedKeys.ifUnchanged(key) {
             isHeld =
                 EntryMerger(replica: self).admit(
-                    key, in: slot, metadata, stored, refillsEvicted: true, at: wall) == .merged
+                    key, in: slot, metadata, stored, despiteEvictionsUpTo: .maximum, at: wall) == .merged
         }
         return isHeld
     }

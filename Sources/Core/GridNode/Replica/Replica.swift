@@ -55,6 +55,8 @@ package final class Replica: Sendable {
     package let directWrites = DirectWrites()
     /// How many writes this node has replicated of slots whose primary is another member.
     let indirectWriteCount = Atomic<UInt64>(0)
+    /// Whether the ``HotKeyReporter`` of a data plane is at work.
+    let isReportingHotKeys = Atomic(false)
     let refusedCopies = RefusedCopies()
     let refusedReplicas = RefusedReplicas()
     let losses = Losses()
@@ -205,6 +207,7 @@ package final class Replica: Sendable {
         primaryState.replace(old, by: ownership)
         watchedAbsences.keep(where: ownership.isPrimary)
         CollectionEntries(of: store).note(hasPeers: ownership.table.members.count > 1)
+        HotEntries(of: store).note(areReplicated: ownership.table.ownerCount > 1)
         noteWhetherSoleCopy(under: ownership)
         changedKeys.note(hosts: ownership.nodes(ownership.hosts))
         slots.publish(ownership)

@@ -8,24 +8,24 @@ import GridVersioning
 struct EntryMerger {
     let replica: Replica
 
-    /// Merges one entry; unless it `refillsEvicted`, a value that may be older than an evicted one is dropped, as the receipt
-    /// says.
+    /// Merges one entry; a value that may be older than one evicted with a stamp after `excluded` is dropped, as the
+    /// receipt says.
     func merge(
         key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata, stored: Span<UInt8>,
-        refillsEvicted: Bool = false, at wall: WallTime
+        despiteEvictionsUpTo excluded: HybridTimestamp = .zero, at wall: WallTime
     ) -> ReplicationReceipt {
         guard key.count > 0 else { return .refusedEntries }
         if _slowPath(replica.changedKeys.isRecording) {
             replica.changedKeys.note(key, stamped: metadata.version.timestamp)
         }
-        return admit(key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, at: wall)
+        return admit(key, in: slot, metadata, stored, despiteEvictionsUpTo: excluded, at: wall)
     }
 
     /// Merges an entry without noting its key as changed, as a snapshot restore needs.
     @inline(__always)
     func admit(
         _ key: Span<UInt8>, in slot: KeySlot, _ metadata: EntryMetadata, _ stored: Span<UInt8>,
-        refillsEvicted: Bool, at wall: WallTime
+        despiteEvictionsUpTo excluded: HybridTimestamp, at wall: WallTime
     ) -> ReplicationReceipt {
         guard replica.observe(metadata.version.timestamp, at: wall) else { return .clockTooFarAhead }
         replica.losses.note(metadata)
@@ -34,15 +34,15 @@ struct EntryMerger {
             let outcome =
                 _slowPath(replica.store.evictionScope != .allKeys)
                 ? try replica.refusedReplicas.merge(
-                    key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, into: replica, at: wall)
+                    key, in: slot, metadata, stored, despiteEvictionsUpTo: excluded, into: replica, at: wall)
                 : try replica.store.merge(
-                    stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,
+                    stored, forKey: key, in: slot, metadata: metadata, despiteEvictionsUpTo: excluded,
                     at: wall)
             switch outcome {
             case .lacksBase: return .lacksBase
             case .alreadyHeld, .superseded:
                 replica.counters.count(.superseded)
-                if replica.store.hasEvicted(near: slot), !refillsEvicted, metadata.isLive(at: wall),
+                if replica.store.hasEvicted(near: slot), excluded != .maximum, metadata.isLive(at: wall),
                     replica.store.hasDropped(metadata.version, ofKey: key, in: slot)
                 {
                     return .evicted

@@ -151,6 +151,7 @@ struct ReplicationReceiver: ~Copyable {
 
         let remarks = try reader.readBatchRemarks(batchByteCount: byteCount)
         replica.ownership.suspect(remarks.gaps)
+        for key in remarks.hotKeys { HotEntries(of: replica.store).mark(key.span, in: KeySlot(of: key.span)) }
         // A third owner may also lack what a repair has brought, and the sender may evict it before those two compare.
         if remarks.slotByteCount > 0 { replica.ownership.suspect(SlotSet(late)) }
         let pause =

@@ -4,7 +4,6 @@ import GridPlacement
 import GridReplication
 import GridStore
 import GridVersioning
-import GridWire
 private import Synchronization
 
 /// Finds out up to which stamp this node's collections may forget their removals.
@@ -23,16 +22,12 @@ struct RemovalHorizon: ~Copyable {
     }
 
     private static let shortestInterval = Duration.milliseconds(40)
-    /// The interval grows with the cluster, so that a node sends at most about 100 questions per second.
-    private static let intervalPerMember = Duration.milliseconds(10)
     private static let intervalDuringAbsence = Duration.seconds(1)
 
     private(set) var nextDeadline = Instant.distantFuture
 
     private let replica: Replica
-    private let timeout: Duration
-    private var watermarks = GatheredWatermarks(.none)
-    private var requests: [(member: UInt16, key: PeerRequest.Key)] = []
+    private var questions: WatermarkQuestions
     private var candidate: Candidate?
     /// A stamp that is at least as late as every removal record that waits to be dropped.
     private var wanted = HybridTimestamp.zero
@@ -42,7 +37,7 @@ struct RemovalHorizon: ~Copyable {
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
         self.replica = replica
-        timeout = configuration.batchTimeout
+        questions = WatermarkQuestions(for: .removalHorizon, timeout: configuration.batchTimeout)
     }
 
     /// Takes up the work if there are new removals, and no other plane has done so.
@@ -73,52 +68,23 @@ struct RemovalHorizon: ~Copyable {
         guard replica.completeness.absentees.isEmpty else {
             return nextDeadline = now.instant + Self.intervalDuringAbsence
         }
-        nextDeadline =
-            now.instant + max(Self.shortestInterval, Self.intervalPerMember * ownership.table.members.count)
-        if watermarks.ownership !== ownership { restart(under: ownership, over: &rpc) }
+        nextDeadline = now.instant + max(Self.shortestInterval, WatermarkQuestions.interval(in: ownership))
+        if questions.follow(ownership, over: &rpc) { candidate = nil }
         let delivered = Watermarks(replica: replica).deliveredStamp(of: ownership, at: stamp)
         let asOf = candidate?.asOf ?? stamp
         candidate = candidate ?? Candidate(delivered: delivered, asOf: stamp)
-        ask(watermarks.missing(upTo: asOf), over: &rpc, at: now)
+        questions.ask(upTo: asOf, over: &rpc, at: now)
     }
 
     /// A member has answered; `watermark` is `nil` when it cannot.
     mutating func receive(_ watermark: Watermark?, to request: PeerRequest.Key) {
-        guard let index = requests.firstIndex(where: { $0.key == request }) else { return }
-        let member = requests.remove(at: index).member
-        guard let watermark else { return }
-        watermarks.receive(watermark, from: member)
+        guard questions.receive(watermark, to: request) else { return }
+        let watermarks = questions.watermarks
         guard let candidate, watermarks.missing(upTo: candidate.asOf).isEmpty else { return }
         self.candidate = nil
-        guard candidate.delivered >= watermarks.placedAt, watermarks.ownership === replica.ownership,
-            !replica.isPlacementDue, replica.completeness.absentees.isEmpty
-        else { return }
+        guard candidate.delivered >= watermarks.placedAt, questions.isCurrent(at: replica) else { return }
         reached = max(reached, candidate.delivered)
         // Copies in other slots get no writes, so they may have diverged from what the owners have compared.
         collections.forgetRemovals(upTo: reached, in: watermarks.ownership.localSlots)
-    }
-
-    private mutating func restart(under ownership: Ownership, over rpc: inout PeerRPC) {
-        for request in exchange(&requests, with: []) { rpc.take(request.key) }
-        // What a member wrote while it was away is in no outbox.
-        let wasAnyLost = ownership.outboxes.contains { $0.map { $0.lostAt != .zero } ?? false }
-        (watermarks, candidate) = (GatheredWatermarks(ownership, needsComparison: wasAnyLost), nil)
-    }
-
-    private mutating func ask(_ members: [UInt16], over rpc: inout PeerRPC, at now: Moment) {
-        let (placedAt, needsComparison) = (watermarks.placedAt, watermarks.needsComparison)
-        for member in members where !requests.contains(where: { $0.member == member }) {
-            let request = rpc.ask(
-                watermarks.ownership.addresses[Int(member)], kind: DataKind.watermark,
-                purpose: .removalHorizon,
-                at: now
-            ) {
-                $0.write(placedAt.packed)
-                $0.write(UInt8(needsComparison ? 1 : 0))
-            }
-            guard let request else { continue }
-            requests.append((member, request))
-            rpc.set(.request(request), at: now.instant + timeout)
-        }
     }
 }

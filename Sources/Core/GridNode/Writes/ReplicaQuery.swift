@@ -543,7 +543,7 @@ struct ReplicaQuery: ~Copyable {
             else { continue }
             let receipt = replica.merge(
                 key: queryRequest.key.span, metadata: entry.metadata, stored: entry.bytes.span,
-                refillsEvicted: true, at: wall)
+                despiteEvictionsUpTo: .maximum, at: wall)
             // A collection has changed, here or at the respondent, during the query.
             if receipt == .lacksBase || entry.isOutline { return false }
             if receipt == .merged, queryRequest.known == nil, poll.reason.heedsVetoes {

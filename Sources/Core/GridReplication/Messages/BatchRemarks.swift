@@ -15,8 +15,8 @@ package struct SlotStamp: Hashable, Sendable {
 /// The fields that follow the entries and slots of a batch; they are left out if all are empty.
 ///
 /// They are ``slotByteCount`` as a variable integer; the ``gaps`` as a set of slots; optionally a byte whose lowest bit is
-/// ``allowsDelay``; and optionally the ``vetoes``, as a set of slots and then a stamp of 64 bits for each slot. A reader skips
-/// the optional remarks that it does not know.
+/// ``allowsDelay``; optionally the ``vetoes``, as a set of slots and then a stamp of 64 bits for each slot; and optionally
+/// the ``hotKeys``, as a count and each key as bytes. A reader skips the optional remarks that it does not know.
 package struct BatchRemarks: Hashable, Sendable {
     /// How many bytes are entries of whole slots, for which the receiver sets the pace.
     package var slotByteCount = 0
@@ -28,20 +28,26 @@ package struct BatchRemarks: Hashable, Sendable {
     ///
     /// The slots ascend.
     package var vetoes: [SlotStamp] = []
+    /// The keys of the entries from whole slots that are hot at the sender, so that a receiver which runs full keeps them.
+    package var hotKeys: [[UInt8]] = []
 
     package init() {}
 }
 
 extension WireWriter {
     package mutating func write(_ remarks: BatchRemarks) {
-        let hasTail = remarks.allowsDelay || !remarks.vetoes.isEmpty
+        let hasLists = !remarks.vetoes.isEmpty || !remarks.hotKeys.isEmpty
+        let hasTail = remarks.allowsDelay || hasLists
         guard remarks.slotByteCount > 0 || !remarks.gaps.isEmpty || hasTail else { return }
         writeCount(remarks.slotByteCount)
         write(remarks.gaps)
         if hasTail { write(UInt8(remarks.allowsDelay ? 1 : 0)) }
-        guard !remarks.vetoes.isEmpty else { return }
+        guard hasLists else { return }
         write(SlotSet(remarks.vetoes.map(\.slot)))
         for veto in remarks.vetoes { write(veto.stamp) }
+        guard !remarks.hotKeys.isEmpty else { return }
+        writeCount(remarks.hotKeys.count)
+        for key in remarks.hotKeys { writeCountedBytes(key.span) }
     }
 }
 
@@ -56,6 +62,10 @@ extension WireReader {
         guard remainingByteCount > 0 else { return remarks }
         for slot in try readSlotSet().sorted {
             remarks.vetoes.append(SlotStamp(slot: slot, stamp: try readUInt64()))
+        }
+        guard remainingByteCount > 0 else { return remarks }
+        for _ in 0..<(try readCount(of: "hot keys", maximum: remainingByteCount)) {
+            remarks.hotKeys.append(try readKey())
         }
         return remarks
     }

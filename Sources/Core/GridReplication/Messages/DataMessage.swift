@@ -197,6 +197,15 @@ package enum DataKind {
     ///
     /// A stamp in 64 bits and another set may follow: the member has delivered its changes up to that stamp, except in those slots.
     package static let slotClaimAnswer: UInt8 = 101
+    /// Keys of the receiver that are hot at the sender, each as bytes, up to the end of the message; it has no answer.
+    package static let hotKeys: UInt8 = 102
+    /// Those of such keys that the sender lacks, in the same layout; it has no answer.
+    package static let missingHotKeys: UInt8 = 104
+    /// The entries of such keys; it has no answer.
+    ///
+    /// It has, in 64 bits each, the fingerprint of the sender's placement and a stamp up to which the sender has every write. The
+    /// marks, the entries and an empty set of slots follow, as in ``replicate``.
+    package static let hotEntries: UInt8 = 106
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }

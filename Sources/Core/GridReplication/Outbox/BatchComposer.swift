@@ -228,10 +228,11 @@ struct BatchComposer {
             stepCount += Self.scanCost
             // A batch of large entries must not outgrow what the owner accepts.
             let room = byteLimit - entries.count - deltas.count
-            cursor = store.scan(slot: delivery.slot, from: position, to: delivery.range?.end, byteLimit: room)
-            {
+            cursor = store.scanForHandoff(
+                slot: delivery.slot, from: position, to: delivery.range?.end, byteLimit: room
+            ) {
                 selection.contains(KeyVersion($1, ofKey: $0)) ? .whole : .outline
-            } _: { key, metadata, stored in
+            } _: { key, metadata, stored, isHot in
                 guard selection.contains(KeyVersion(metadata.version, ofKey: key)) else {
                     return stepCount += 1
                 }
@@ -239,6 +240,9 @@ struct BatchComposer {
                 entryCount += 1
                 content.slotEntryCount += 1
                 byteLimit -= BatchContent.entryOverheadByteCount
+                guard isHot else { return }
+                content.remarks.hotKeys.append([UInt8](copying: key))
+                byteLimit -= key.count
             }
         }
         if cursor == nil, delivery.mayReplace, selection != .everything,

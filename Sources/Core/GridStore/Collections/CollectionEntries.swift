@@ -48,9 +48,9 @@ package struct CollectionEntries {
                 let outcome =
                     hasEnded
                     ? .expired : ReadOutcome(reading: found?.entry, shard.table.shared.tags) { $0 <= now }
-                let hitCount = shard.count(outcome, of: fingerprint)
-                if _slowPath(HotKeys.isNoted(hitCount)), outcome == .hit {
-                    store.reader.noteHotKey(key, fingerprint)
+                let count = shard.count(outcome, of: fingerprint)
+                if outcome == .hit, let entry = found?.entry {
+                    store.reader.noteHit(of: entry, key, fingerprint, number: count)
                 }
             }
             let location = shard.unexpired(found, of: key, fingerprint, at: now)
@@ -94,12 +94,12 @@ package struct CollectionEntries {
     /// Merges a collection of another owner.
     func merge(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
-        refillsEvicted: Bool, at now: WallTime
+        despiteEvictionsUpTo excluded: HybridTimestamp, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let fingerprint = store.settings.fingerprint(of: key, in: slot)
         defer { store.trim(afterWriting: key, at: now) }
         return try store.shard(of: slot).withLock { (shard) throws(StoreError) in
-            if !refillsEvicted, shard.table.mayHaveEvicted(key, fingerprint, since: metadata.version) {
+            if shard.table.mayHaveEvicted(key, fingerprint, since: metadata.version, after: excluded) {
                 return .superseded
             }
             return try shard.withCollection(key, fingerprint, stored, at: now) {

@@ -16,11 +16,15 @@ extension EntryTable {
         digests.noteEviction(of: version.timestamp.packed, slotIndex: slotIndex)
     }
 
-    /// Whether `key` is not held, and may have been evicted in this version or a later one.
+    /// Whether `key` is not held, and may have been evicted in this version or a later one that is stamped after `excluded`.
     @inline(__always)
-    func mayHaveEvicted(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, since version: Version) -> Bool {
-        directory.hasEvicted
-            && version.timestamp.packed <= digests.evictedStamp(slotIndex: fingerprint.slotIndex)
+    func mayHaveEvicted(
+        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, since version: Version,
+        after excluded: HybridTimestamp
+    ) -> Bool {
+        guard directory.hasEvicted else { return false }
+        let stamp = digests.evictedStamp(slotIndex: fingerprint.slotIndex)
+        return version.timestamp.packed <= stamp && excluded.packed < stamp
             && directory.find(key, fingerprint) == nil
     }
 

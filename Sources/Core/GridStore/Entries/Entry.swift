@@ -38,13 +38,18 @@ import Synchronization
         static let newcomer = Marks(rawValue: 4)
         /// The entry was written on a condition, as locks are; see ``Reprieves``.
         static let claimed = Marks(rawValue: 8)
-        /// Two bits that count how often eviction has skipped the entry since its last use.
+        /// Two bits that count how often eviction has skipped the entry since its last use, or else its reads (``HotThreshold``).
         static let reprieves = Marks(rawValue: 48)
         /// The entry is on probation, but the full probation queue has dropped it.
         static let unqueued = Marks(rawValue: 64)
-        /// No entry is here, but a ``Gap``.
-        static let gap = Marks(rawValue: 128)
+        /// Every owner knows that the entry is read often (``HotEntries``); it is only ever set together with `used`.
+        static let hot = Marks(rawValue: 128)
+        /// All marks of a ``Gap``; an entry has this bit only together with others.
+        static let gap = Marks(rawValue: 64)
     }
+
+    /// The count of reprieves with which a hot entry goes on once the CLOCK hand has passed it.
+    static var coolingCount: UInt8 { 2 }
 
     private static let tombstoneFlag: UInt8 = 2
     private static let compressedFlag: UInt8 = 4
@@ -159,11 +164,20 @@ import Synchronization
     }
 
     /// Clears the reference bit if it is set, and then also resets the count of reprieves.
-    func forgetUse() { if marks.contains(.used) { remove([.used, .reprieves]) } }
+    func forgetUse() { if marks.contains(.used) { remove([.used, .hot, .reprieves]) } }
+
+    /// Whether the entry is hot, is close to it, or was hot before the latest passes of the hand.
+    var wasHotLately: Bool { marks.contains(.hot) || reprieveCount >= Self.coolingCount }
+
+    /// The marks of the entry that replaces this one: a rewrite counts as a use, and the reads so far still count.
+    var rewrittenMarks: Marks {
+        @inline(__always) get { marks.intersection([.hot, .reprieves]).union([.held, .used]) }
+    }
 
     var reprieveCount: UInt8 { marks.intersection(.reprieves).rawValue >> 4 }
 
     func setReprieveCount(_ count: UInt8) {
+        guard count != reprieveCount else { return }
         remove(.reprieves)
         add(Marks(rawValue: count << 4))
     }

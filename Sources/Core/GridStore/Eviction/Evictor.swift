@@ -15,7 +15,7 @@ struct MemoryPressure {
 /// promoted or evicted while they exceed their ``ProbationShare``. Then a CLOCK hand passes over the pages: it evicts the entries
 /// that were not used since its last visit, and clears the reference bit of the others. It visits whole pages, and moves the
 /// survivors into other pages, so pages become free for other sizes. Where gaps are many, ``Compaction`` comes first. The cost of
-/// clearing bits is amortised over the uses that set them. Counters get ``Reprieves``, and locks and tag indexes are evicted last (see
+/// clearing bits is amortised over the uses that set them. Counters and ``HotEntries`` get ``Reprieves``, and locks and tag indexes are evicted last (see
 /// ``LockClass`` and ``TagIndexClass``). Entries that the ``EvictionScope`` pins are only ever moved.
 ///
 /// Source: Corbató, "A Paging Experiment with the Multics System" (1968), for the hand.
@@ -326,7 +326,10 @@ struct Evictor {
         guard let number = table.arena.nextPage(from: handPageNumber, where: { $0.use != .none }) else {
             return 0
         }
-        if number < handPageNumber, probation.isActive { isInFirstRound = false }
+        if number < handPageNumber, probation.isActive {
+            isInFirstRound = false
+            table.directory.hotThreshold.endRound(limitInBytes: table.budget.reachableLimitInBytes)
+        }
         handPageNumber = number + 1
         if pressure != .gentle, table.scope != .allKeys, table[endsOfPage: number].expiry == .max { return 0 }
         let entryCount = table.arena.occupiedCount(ofPage: number)
@@ -424,7 +427,7 @@ struct Evictor {
         else { return false }
         let marks = entry.marks
         if pressure == .gentle, !marks.isDisjoint(with: [.used, .newcomer]) {
-            if !marks.contains(.newcomer) { entry.forgetUse() }
+            if !marks.contains(.newcomer) { table.forgetUse(of: entry) }
             return false
         }
         guard pressure == .extreme || !isReprieved(entry, table) else { return false }
@@ -433,9 +436,10 @@ struct Evictor {
         return true
     }
 
-    /// Whether a live value that is due for eviction is skipped, because it may be a lock or a counter.
+    /// Whether a live value that is due for eviction is skipped, because it is hot or may be a lock or a counter.
     private mutating func isReprieved(_ entry: Entry, _ table: borrowing EntryTable) -> Bool {
-        if entry.marks.contains(.used), entry.reprieveCount > 0 { entry.forgetUse() }
+        // The count of a used entry is one of reads or is outdated; any count above zero earns a reprieve.
+        if entry.marks.contains(.used) { entry.setReprieveCount(table.isHotReplica(entry) ? 1 : 0) }
         guard reprieveCount < Self.maximumReprieveCount,
             reprieves.grant(to: entry, limitInBytes: table.budget.reachableLimitInBytes)
         else { return false }
@@ -445,7 +449,7 @@ struct Evictor {
 
     /// Whether a gentle round of eviction from a key space that is over its limit skips a live value.
     mutating func passesOver(_ entry: Entry, _ table: borrowing EntryTable) -> Bool {
-        defer { entry.forgetUse() }
+        defer { table.forgetUse(of: entry) }
         return entry.marks.contains(.used) || table.isSparedLock(entry)
             || table.isSparedIndexOfKeySpace(entry)
             || reprieves.grant(
@@ -531,7 +535,7 @@ struct Evictor {
                 || table.isSparedIndex(entry)
                 || isReprieved(entry, table)
         else { return dropValue(entry, at: reference, now: now, &table) }
-        entry.forgetUse()
+        table.forgetUse(of: entry)
         table.establish(entry, at: reference)
     }
 

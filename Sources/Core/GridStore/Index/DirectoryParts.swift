@@ -22,6 +22,7 @@ struct DirectoryParts: ~Copyable, Sendable {
     let scannedEntryCount = Atomic(0)
     /// The greatest packed stamp of an entry that was evicted, or refused for lack of room; zero if there was none.
     let evictedStamp = Atomic<UInt64>(0)
+    let hotThreshold = HotThreshold()
     let evictions = EvictionSample()
 
     init(_ settings: ShardSettings, tables: UnsafePointer<TableParts>, memory: MemoryPool) {

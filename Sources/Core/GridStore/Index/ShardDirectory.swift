@@ -84,6 +84,10 @@ import Synchronization
         unsafe parts.pointee.evictedStamp.store(max(evictedStamp, stamp, 1), ordering: .relaxed)
     }
 
+    var hotThreshold: HotThreshold {
+        @inline(__always) _read { yield unsafe parts.pointee.hotThreshold }
+    }
+
     var evictions: EvictionSample {
         @inline(__always) _read { yield unsafe parts.pointee.evictions }
     }

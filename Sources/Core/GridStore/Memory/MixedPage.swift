@@ -123,7 +123,7 @@
     private func stretch(at start: Int) -> Range<Int> { start..<firstStart(from: start + 1) }
 
     private func isFree(_ stretch: Range<Int>) -> Bool {
-        stretch.count == 1 || entry(at: stretch.lowerBound).marks.contains(.gap)
+        stretch.count == 1 || entry(at: stretch.lowerBound).marks == .gap
     }
 
     private func addFreeStretch(_ stretch: Range<Int>, _ gaps: inout MemoryShelf<Gap>) {

@@ -40,12 +40,18 @@ struct HotKeys: ~Copyable {
     private var keys: [[UInt8]] = []
     private var noteCount = 0
 
-    /// Whether the read with this number is sampled, which one in 64 is.
+    /// Whether the read with this number is among those that ``note(_:hash:)`` gets, which one in 64 is.
+    @inline(__always)
+    static func isNoted(_ number: UInt64) -> Bool { isSampled(number, oneInTwoToThe: 6) }
+
+    /// Whether the read with this number is in a sample; a smaller sample is a part of a larger one.
     ///
     /// Multiples of the golden ratio select the reads at irregular intervals. So a program that reads its keys in a cycle has all of
     /// them sampled, whatever the length of the cycle.
     @inline(__always)
-    static func isNoted(_ number: UInt64) -> Bool { (number &* 0x9E37_79B9_7F4A_7C15) &>> 58 == 0 }
+    static func isSampled(_ number: UInt64, oneInTwoToThe power: Int) -> Bool {
+        (number &* 0x9E37_79B9_7F4A_7C15) >> (64 - power) == 0
+    }
 
     /// Counts a sampled read of `key`.
     mutating func note(_ key: Span<UInt8>, hash: UInt64) {

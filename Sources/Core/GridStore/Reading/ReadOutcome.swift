@@ -8,7 +8,7 @@ enum ReadOutcome {
     case deleted
     case expired
 
-    /// Classifies the result of a look-up, and marks a live entry as used.
+    /// Classifies the result of a look-up.
     @inline(__always)
     init(reading entry: Entry?, _ fences: @autoclosure () -> TagFences, _ hasPassed: (WallTime) -> Bool) {
         guard let entry else {
@@ -18,6 +18,5 @@ enum ReadOutcome {
         self =
             entry.isTombstone || entry.isInvalidated(by: fences())
             ? .deleted : entry.hasExpired(hasPassed) ? .expired : .hit
-        if self == .hit { entry.noteUse() }
     }
 }

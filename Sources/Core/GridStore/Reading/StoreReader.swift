@@ -16,6 +16,7 @@ final class StoreReader: Sendable {
     private let readers: ReaderRegistry
     private let fences: FenceLedger
     private let tags: TagFences
+    private let hotReports: HotReports
     private let hotKeys = Locked(HotKeys())
     private let isCounting = Atomic(true)
 
@@ -31,6 +32,7 @@ final class StoreReader: Sendable {
         readers = shared.readers
         fences = shared.fences
         tags = shared.tags
+        hotReports = shared.hotReports
     }
 
     @inline(__always)
@@ -109,8 +111,7 @@ final class StoreReader: Sendable {
             )
         else { return false }
         body(entry)
-        entry.noteUse()
-        count(.hit, of: key, fingerprint, registration)
+        noteHit(of: entry, key, fingerprint, number: count(.hit, registration))
         return true
     }
 
@@ -138,7 +139,8 @@ final class StoreReader: Sendable {
                 let outcome = visit(entry, behind: unsweptFence)
                 // An expired entry has to be removed, so that case continues under the lock.
                 if outcome != .expired || entry.flatMap({ end(of: $0, hasPassed) }) == nil {
-                    count(outcome, of: key, fingerprint, registration)
+                    let count = count(outcome, registration)
+                    if outcome == .hit, let entry { noteHit(of: entry, key, fingerprint, number: count) }
                     if outcome == .absent { directory.evictions.noteMiss(ofKey: fingerprint.hash) }
                     return outcome == .hit
                 }
@@ -150,7 +152,8 @@ final class StoreReader: Sendable {
             let hasEnded = entry?.endOfFields.map { clock.hasReached($0, hasPassed) } ?? false
             state.table.fieldClock = clock
             let outcome = hasEnded ? .expired : visit(entry, behind: directory.unsweptFence)
-            _ = state.count(outcome, of: fingerprint)
+            let count = state.count(outcome, of: fingerprint)
+            if outcome == .hit, let entry { noteHit(of: entry, key, fingerprint, number: count) }
             if outcome == .expired, let entry, let end = end(of: entry, hasPassed) {
                 state.endExpired(key, fingerprint, at: end)
             }
@@ -164,19 +167,39 @@ final class StoreReader: Sendable {
         return hasPassed(end) ? end : nil
     }
 
+    /// Returns the number of the read, or one that no sample has.
     @inline(__always)
-    private func count(
-        _ outcome: ReadOutcome, of key: Span<UInt8>, _ fingerprint: KeyFingerprint,
-        _ registration: Registration
-    ) {
-        guard countsReads else { return }
-        let count = registration.count(outcome)
-        if _slowPath(outcome == .hit && HotKeys.isNoted(count)) { noteHotKey(key, fingerprint) }
+    private func count(_ outcome: ReadOutcome, _ registration: Registration) -> UInt64 {
+        countsReads ? registration.count(outcome) : 1
     }
 
-    /// Adds a sampled read to the hot-key counts; skips it if another thread holds their lock.
+    /// Marks the entry that the read with this number has hit as used; most reads of a hot entry write nothing.
+    @inline(__always)
+    func noteHit(of entry: Entry, _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, number: UInt64) {
+        if _slowPath(!entry.marks.contains(.hot) || HotKeys.isNoted(number)) {
+            record(read: number, of: entry, key, fingerprint)
+        }
+    }
+
     @inline(never)
-    func noteHotKey(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) {
-        hotKeys.withLockIfAvailable { hotKeys in hotKeys.note(key, hash: fingerprint.hash) }
+    private func record(
+        read number: UInt64, of entry: Entry, _ key: Span<UInt8>, _ fingerprint: KeyFingerprint
+    ) {
+        if HotKeys.isNoted(number) {
+            hotKeys.withLockIfAvailable { hotKeys in hotKeys.note(key, hash: fingerprint.hash) }
+        }
+        let isHot = entry.marks.contains(.hot)
+        guard hotReports.isWanted else {
+            if !isHot { entry.add([.used, .hot]) }
+            return
+        }
+        let directory = directory(of: fingerprint.slot)
+        if isHot {
+            // A report may be lost, or the hand of another owner may move much faster than that of this shard.
+            if HotKeys.isSampled(number, oneInTwoToThe: 10) { hotReports.add(key) }
+        } else if directory.hotThreshold.count(read: number, of: entry), hotReports.add(key) {
+            entry.add([.used, .hot])
+            directory.hotThreshold.noteHot(byteCount: entry.byteCount)
+        }
     }
 }

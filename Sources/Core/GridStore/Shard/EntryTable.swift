@@ -198,6 +198,16 @@ struct EntryTable: ~Copyable {
         sums.probationByteCount -= arena.placeByteCount(of: reference)
     }
 
+    /// Whether the entry is hot, and is kept for longer because other owners may be serving its reads.
+    func isHotReplica(_ entry: Entry) -> Bool { entry.marks.contains(.hot) && shared.hotReports.isWanted }
+
+    /// Clears the reference bit of an entry; a hot replica keeps a reprieve.
+    func forgetUse(of entry: Entry) {
+        let isHot = isHotReplica(entry)
+        entry.forgetUse()
+        if isHot { entry.setReprieveCount(Entry.coolingCount) }
+    }
+
     /// Notes that a newcomer has left the queue, and is still on probation.
     mutating func unqueue(_ entry: Entry) {
         entry.add(.unqueued)
@@ -347,7 +357,7 @@ struct EntryTable: ~Copyable {
     /// It may be used again as it is, unless its page is to become empty.
     @inline(__always)
     private mutating func retire(_ entry: Entry, at reference: EntryReference, isReusable: Bool = true) {
-        // A reader may still set the reference bit afterwards, which is harmless.
+        // A reader may still record its read in the marks afterwards, which is harmless.
         entry.marks = []
         let byteCount = entry.byteCount
         let sizeClass = isReusable ? arena.classes.sizeClass(forByteCount: byteCount) : nil

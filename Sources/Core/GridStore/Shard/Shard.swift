@@ -7,9 +7,6 @@ import GridVersioning
 ///
 /// A shard is not thread-safe; the store calls it within its lock. Others may read meanwhile, through the directory.
 struct Shard: ~Copyable {
-    /// The marks of an overwritten entry: a rewrite counts as a use.
-    private static var rewrittenMarks: Entry.Marks { [.held, .used] }
-
     /// The store uses the table directly for operations that need neither a merge nor eviction.
     var table: EntryTable
     private(set) var journal = EditJournal()
@@ -49,7 +46,7 @@ struct Shard: ~Copyable {
                 let entry = table.arena.entry(at: place)
                 entry.write(
                     key: key, slotIndex: fingerprint.slotIndex, metadata: metadata, stored: value,
-                    marks: Self.rewrittenMarks)
+                    marks: location.entry.rewrittenMarks)
                 table.replace(location, with: entry, at: place)
                 table.reclaimIfDue()
                 return .applied
@@ -290,7 +287,7 @@ struct Shard: ~Copyable {
             return .applied
         }
         let copy = table.arena.entry(at: place)
-        location.entry.copy(to: copy, marks: Self.rewrittenMarks.union(held.marks.intersection(.claimed)))
+        location.entry.copy(to: copy, marks: held.rewrittenMarks.union(held.marks.intersection(.claimed)))
         copy.writeVersion(version, expiry: incoming.expiry)
         copy.endLease()
         table.replace(location, with: copy, at: place)
@@ -356,7 +353,9 @@ struct Shard: ~Copyable {
         let isRewritten = metadata.isVoid || location.map { !$0.entry.isValueless } ?? false
         let marks =
             metadata.isTombstone
-            ? .held : isRewritten ? Self.rewrittenMarks : evictor.newcomerMarks(fingerprint)
+            ? .held
+            : isRewritten
+                ? location?.entry.rewrittenMarks ?? [.held, .used] : evictor.newcomerMarks(fingerprint)
         let entry = table.arena.entry(at: place)
         entry.write(
             key: key, slotIndex: fingerprint.slotIndex, metadata: metadata, stored: stored, marks: marks)

@@ -77,5 +77,6 @@ struct SharedLedgers: Sendable {
     let fences = FenceLedger()
     let tags = TagFences()
     let collections = CollectionPolicy()
+    let hotReports = HotReports()
     let horizon: DeletionHorizon
 }

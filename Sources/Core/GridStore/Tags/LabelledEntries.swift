@@ -94,7 +94,7 @@ package struct LabelledEntries {
     /// Merges an entry of another replica, after checking that its bytes are what they claim.
     func merge(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
-        refillsEvicted: Bool, at now: WallTime
+        despiteEvictionsUpTo excluded: HybridTimestamp, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let byteCount = metadata.encoding.claimedByteCount
         guard let labelByteCount = EntryLabel.byteCount(beginning: stored) else {
@@ -106,7 +106,7 @@ package struct LabelledEntries {
         }
         func merge(_ stored: Span<UInt8>, _: EntryMetadata.Encoding) throws(StoreError) -> MergeOutcome {
             try store.mergeChecked(
-                stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now)
+                stored, forKey: key, in: slot, metadata: metadata, despiteEvictionsUpTo: excluded, at: now)
         }
         guard value.count == byteCount, store.settings.dictionary.covers(byteCount: byteCount) else {
             return try merge(stored, metadata.encoding)
