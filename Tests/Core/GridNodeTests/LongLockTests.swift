@@ -94,6 +94,23 @@ struct LongLockTests {
         #expect(cluster.answer(to: attempt, at: entry) == .decided([.missing]))
     }
 
+    @Test("So are the reads and checks that come before the locks", arguments: [0, 2], [false, true])
+    func lateLook(entry: Int, isCheck: Bool) {
+        var transaction = CrossSlotTransaction(
+            requiring: isCheck ? [SlotTransaction.Requirement(key: keys[0], version: nil)] : [],
+            steps: isCheck ? [] : [.read(key: keys[0])], holder: 0, concern: .one,
+            aim: isCheck ? .check : .peek,
+            joining: SlotJoining(at: cluster.replicas[entry]))
+        let now = cluster.wire.now
+        cluster.replicas[0].primaryState.hold(for: .zero, until: now + .milliseconds(1_500), at: now)
+
+        let look = cluster.begin(requests(of: transaction.begin())[0], at: entry)
+        cluster.wire.advance(by: .seconds(2))
+
+        let answers = [cluster.answer(to: look, at: entry) ?? .missing]
+        #expect(transaction.receive(answers) == .ended(.decided(isCheck ? [] : [.missing])))
+    }
+
     @Test("A transaction locks for longer the more keys it has", arguments: [(4_000, 1), (20_000, 5)])
     func size(keyCount: Int, factor: Int) {
         var transaction = CrossSlotTransaction(

@@ -66,13 +66,13 @@ struct HotEntryTests {
         try add(10_000..<20_000, readCount: 4)
         #expect(entries.takeReports().count < 1_000)
 
-        try add(20_000..<20_001, readCount: 100)
+        try add(20_000..<20_001, readCount: 300)
         #expect(entries.takeReports().contains(bytes("20000")))
     }
 
     @Test(
         "An evicted entry is taken back only with a stamp that covers the slot's evictions",
-        arguments: [4, 5])
+        arguments: [4, 6])
     func takenBack(provenStamp: UInt64) throws {
         let key = bytes("key")
         _ = store.prepareDigests(at: start)
@@ -83,6 +83,6 @@ struct HotEntryTests {
             value.span, forKey: key.span, in: slot(of: key), metadata: EntryMetadata(version: version(3)),
             despiteEvictionsUpTo: version(provenStamp).timestamp, at: start)
 
-        #expect(outcome == (provenStamp == 5 ? .applied : .superseded))
+        #expect(outcome == (provenStamp == 6 ? .applied : .superseded))
     }
 }

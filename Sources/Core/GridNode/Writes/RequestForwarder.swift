@@ -634,7 +634,8 @@ struct RequestForwarder: ~Copyable {
         -> ForwardingStep?
     {
         var sent = sent
-        if sent.forwarded.endsAt <= now.instant, !sent.forwarded.operation.isLockless,
+        if sent.forwarded.endsAt <= now.instant,
+            !sent.forwarded.operation.isLockless || sent.forwarded.outlastsTimeout,
             !rpc.isSilent(sent.ownership.addresses[Int(sent.node)], at: now)
         {
             sent.forwarded.renewTimeout(

@@ -1,3 +1,4 @@
+import GridDeterminism
 import Synchronization
 
 /// Decides how many reads make an entry of one shard *hot*, so that the other owners are told to keep it.
@@ -10,11 +11,13 @@ import Synchronization
 struct HotThreshold: ~Copyable, Sendable {
     /// The entries that become hot by reads at this node take one in so many bytes of the limit.
     private static var shareDivisor: Int { 32 }
+    /// The level falls by one in a round, so it takes this many rounds to double the sample.
+    private static var levelsPerHalving: Int { 4 }
     /// An entry that is read about 50 times in a round is hot in any case.
-    private static var maximumShift: Int { 4 }
+    private static var maximumLevel: Int { 5 * levelsPerHalving - 1 }
 
-    /// One read in two to this power is counted.
-    private let shift = Atomic(0)
+    /// How small the sample of counted reads is.
+    private let level = Atomic(0)
     private let hotByteCount = Atomic(0)
 
     /// Counts the read with this number in the marks of an entry that is not hot; returns whether the entry is due to become hot.
@@ -23,7 +26,9 @@ struct HotThreshold: ~Copyable, Sendable {
             entry.add(.used)
             return false
         }
-        guard HotKeys.isSampled(number, oneInTwoToThe: shift.load(ordering: .relaxed)) else { return false }
+        // Unmixed, the numbers of one key in a cycle of reads could stay outside of the sample for a long time.
+        let halvingCount = level.load(ordering: .relaxed) / Self.levelsPerHalving
+        guard HotKeys.isSampled(StableHash.mix(number), oneInTwoToThe: halvingCount) else { return false }
         let count = entry.reprieveCount
         if count < Entry.coolingCount { entry.setReprieveCount(count + 1) }
         return count >= Entry.coolingCount
@@ -35,7 +40,8 @@ struct HotThreshold: ~Copyable, Sendable {
     func endRound(limitInBytes: Int) {
         let byteCount = hotByteCount.exchange(0, ordering: .relaxed)
         let share = max(1, limitInBytes / Self.shareDivisor)
-        let step = byteCount < share / 2 ? -1 : Int.bitWidth - (byteCount / share).leadingZeroBitCount
-        shift.store(min(max(shift.load(ordering: .relaxed) + step, 0), Self.maximumShift), ordering: .relaxed)
+        let excess = Int.bitWidth - (byteCount / share).leadingZeroBitCount
+        let step = byteCount < share / 2 ? -1 : excess * Self.levelsPerHalving
+        level.store(min(max(level.load(ordering: .relaxed) + step, 0), Self.maximumLevel), ordering: .relaxed)
     }
 }
