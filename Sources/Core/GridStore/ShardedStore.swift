@@ -29,13 +29,13 @@ package final class ShardedStore: Sendable {
         let settings = ShardSettings(configuration, dictionary: compressor.dictionary)
         self.configuration = configuration
         self.settings = settings
-        let pool = MemoryPool()
+        let shared = SharedLedgers(horizon: DeletionHorizon(gracePeriod: configuration.tombstoneGracePeriod))
+        let pool = MemoryPool(charging: shared.reserve)
         let tables = FixedTable(count: settings.tableCount) { _ in TableParts(memory: pool) }
         let directories = FixedTable(count: settings.shardCount) { _ in
             // Safe because `reader` keeps `tables` alive as long as `directories`.
             unsafe DirectoryParts(settings, tables: tables.pointer(to: 0), memory: pool)
         }
-        let shared = SharedLedgers(horizon: DeletionHorizon(gracePeriod: configuration.tombstoneGracePeriod))
         let states = FixedTable(count: settings.shardCount) { number in
             // Safe because the store keeps `directories` and `states` alive together.
             let directory = unsafe ShardDirectory(directories.pointer(to: number))

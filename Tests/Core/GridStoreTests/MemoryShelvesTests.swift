@@ -21,7 +21,9 @@ struct MemoryShelvesTests {
         shelves.checkInvariants()
     }
 
-    @Test("A hole strands up to one page of the system", arguments: [(4_096, 4_096), (65_536, 40_960)])
+    @Test(
+        "A hole strands up to one page of the system, if that is large",
+        arguments: [(4_096, 0), (65_536, 36_864)])
     func stranded(pageByteCount: Int, expected: Int) {
         var shelves = MemoryShelves(systemPageByteCount: pageByteCount)
         let blocks = (0..<3).map { _ in shelves.take(byteCount: 40_960) }
@@ -32,5 +34,20 @@ struct MemoryShelvesTests {
 
         for block in [blocks[0], blocks[2]] { shelves.release(block, as: .resident) }
         #expect(shelves.strandedByteCount == before)
+    }
+
+    @Test("Stranded memory is charged up to a limit, and refunded when the limit falls")
+    func charge() {
+        var shelves = MemoryShelves(systemPageByteCount: 65_536)
+        let blocks = (0..<400).map { _ in shelves.take(byteCount: 40_960) }
+        for index in stride(from: 0, to: blocks.count, by: 2) {
+            shelves.release(blocks[index], as: .resident)
+        }
+
+        shelves.chargeLimit = 4 << 20
+        let charges = [shelves.takeCharge(), shelves.takeCharge()]
+        shelves.chargeLimit = 0
+
+        #expect(charges + [shelves.takeCharge()] == [4 << 20, 0, -(4 << 20)])
     }
 }

@@ -15,8 +15,6 @@ import Synchronization
 ///
 /// A lowered limit may leave each shard less than the largest value takes. A shard then borrows the room for such a value from the others.
 struct MemoryLimit: ~Copyable, Sendable {
-    private static var toleratedStrandedByteCount: Int { 4 << 20 }
-
     let pool: MemoryPool
     private let shards: [LockedShard]
     private let reserve: MemoryReserve
@@ -75,9 +73,8 @@ struct MemoryLimit: ~Copyable, Sendable {
 
     func setAside(byteCount: Int, at now: WallTime) {
         let digestByteCount = shards.sum { $0.table.digests.byteCount }
-        // The allowance beyond the limit covers what pages of 4 KiB strand, but not what larger ones do.
-        let stranded = max(0, pool.strandedByteCount - limitInBytes / 32 - Self.toleratedStrandedByteCount)
-        let wanted = min(byteCount + digestByteCount + stranded, limitInBytes / 4)
+        let wanted = min(byteCount + digestByteCount, limitInBytes / 4)
+        pool.limitCharge(to: limitInBytes / 4 - wanted)
         wantedAside.store(wanted, ordering: .relaxed)
         asideByteCount.withLock { aside in
             reserve.add(aside - wanted)
@@ -206,7 +203,8 @@ struct MemoryLimit: ~Copyable, Sendable {
     /// `mayExceed`: whether pinned entries may keep the store above its limit.
     func checkInvariants(mayExceed: Bool = false) {
         let sum =
-            reserve.byteCount + asideByteCount.withLock { $0 } + shards.sum { $0.table.budget.limitInBytes }
+            reserve.byteCount + asideByteCount.withLock { $0 } + pool.chargedByteCount
+            + shards.sum { $0.table.budget.limitInBytes }
         precondition(
             (mayExceed || reserve.byteCount >= 0) && sum == limitInBytes,
             "the shards and the reserve, \(reserve.byteCount) bytes, have \(sum), not \(limitInBytes)")

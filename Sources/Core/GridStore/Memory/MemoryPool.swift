@@ -17,7 +17,24 @@ final class MemoryPool: Sendable {
 
     private let shelves = Locked(MemoryShelves(systemPageByteCount: grid_page_byte_count()))
 
-    var strandedByteCount: Int { shelves.withLock { $0.strandedByteCount } }
+    private let reserve: MemoryReserve
+
+    /// Makes a pool that charges `reserve` for the free memory that it cannot return to the system.
+    init(charging reserve: MemoryReserve) { self.reserve = reserve }
+
+    var chargedByteCount: Int { shelves.withLock { $0.chargedByteCount } }
+
+    /// Limits the charge from now on, and brings it up to date.
+    func limitCharge(to byteCount: Int) {
+        shelves.withLock { shelves in
+            shelves.chargeLimit = byteCount
+            charge(shelves.takeCharge())
+        }
+    }
+
+    private func charge(_ byteCount: Int) {
+        if byteCount > 0 { reserve.overdraw(byteCount) } else if byteCount < 0 { reserve.add(-byteCount) }
+    }
 
     deinit {
         shelves.withLock { shelves in
@@ -30,7 +47,10 @@ final class MemoryPool: Sendable {
     func allocate(byteCount: Int) -> UnsafeMutableRawPointer {
         let size = MemoryBlock.rounded(MemoryBlock.headerByteCount + byteCount)
         guard size > Self.largestByteCount else {
-            let (block, hasSurplus) = shelves.withLock { ($0.take(byteCount: size), $0.hasSurplus) }
+            let (block, hasSurplus, due) = shelves.withLock {
+                ($0.take(byteCount: size), $0.hasSurplus, $0.takeCharge())
+            }
+            charge(due)
             // Returns memory now, or the holes that smaller blocks have left would add up until the next sweep.
             if hasSurplus { _ = giveBack(byteCount: size) }
             return unsafe block.memory

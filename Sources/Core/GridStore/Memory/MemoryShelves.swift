@@ -1,10 +1,15 @@
 /// The blocks of a pool that are free, and where its regions are.
 struct MemoryShelves: ~Copyable {
     private static let toleratedByteCount = 1 << 20
+    /// The allowance beyond the memory limit covers what pages of this size strand.
+    private static let usualPageByteCount = 4_096
 
     private let systemPageByteCount: Int
-    /// About how much of the free blocks cannot be returned, because it shares a page of the system with a block that is taken.
+    /// About how much of the free blocks cannot be returned, because it shares a large page of the system with a block that is taken.
     private(set) var strandedByteCount = 0
+    /// How much of that counts against the memory limit, and how much may.
+    private(set) var chargedByteCount = 0
+    var chargeLimit = 0
     private(set) var regions: [MemoryRegion] = []
     /// The free blocks that may still be backed by physical memory; they are used first.
     private var resident = MemoryShelf<MemoryBlock>(largestByteCount: MemoryPool.regionByteCount)
@@ -18,11 +23,19 @@ struct MemoryShelves: ~Copyable {
     init(systemPageByteCount: Int) { self.systemPageByteCount = systemPageByteCount }
 
     /// A smaller block is unlikely to contain a whole page of the system.
-    private var smallestReturnedByteCount: Int { systemPageByteCount + 4_096 }
+    private var smallestReturnedByteCount: Int { systemPageByteCount + Self.usualPageByteCount }
 
     /// Whether idle blocks make the pool larger than it ever had to be: they are too small for what is asked for now.
     var hasSurplus: Bool {
         takenByteCount + idleByteCount > peakByteCount + peakByteCount / 256 + Self.toleratedByteCount
+    }
+
+    /// By how much the charge changes now; it follows the stranded bytes in steps, because each rise makes a writer evict.
+    mutating func takeCharge() -> Int {
+        let due = min(strandedByteCount, chargeLimit) - chargedByteCount
+        guard abs(due) >= Self.toleratedByteCount || chargedByteCount > chargeLimit else { return 0 }
+        chargedByteCount += due
+        return due
     }
 
     /// Takes a block of `byteCount` bytes, and puts the remainder of a larger one back on its free list.
@@ -86,7 +99,8 @@ struct MemoryShelves: ~Copyable {
 
     private mutating func count(_ block: MemoryBlock, by sign: Int) {
         idleByteCount += sign * idleByteCount(of: block)
-        strandedByteCount += sign * min(block.byteCount, systemPageByteCount)
+        strandedByteCount +=
+            sign * max(0, min(block.byteCount, systemPageByteCount) - Self.usualPageByteCount)
     }
 
     private func idleByteCount(of block: MemoryBlock) -> Int {
