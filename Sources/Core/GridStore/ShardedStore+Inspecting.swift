@@ -85,34 +85,10 @@ extension ShardedStore {
         extent: (_ key: Span<UInt8>, Version) -> CollectionExtent = { _, _ in .whole },
         _ body: (_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>) -> Void
     ) -> ScanCursor? {
-        scanForHandoff(slot: slot, from: cursor, to: end, limit: limit, byteLimit: byteLimit, extent: extent)
-        {
+        SlotScan(of: slot, to: end, in: self).step(
+            from: cursor, limit: limit, byteLimit: byteLimit, extent: extent
+        ) {
             key, metadata, stored, _ in body(key, metadata, stored)
-        }
-    }
-
-    /// Scans a slot, and also tells `body` whether each entry is one of the ``HotEntries``.
-    package func scanForHandoff(
-        slot: KeySlot, from cursor: ScanCursor, to end: ScanCursor?, limit: Int = .max, byteLimit: Int,
-        extent: (_ key: Span<UInt8>, Version) -> CollectionExtent,
-        _ body: (_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>, _ isHot: Bool) -> Void
-    ) -> ScanCursor? {
-        precondition(limit > 0, "a scan of \(limit) entries")
-        let shard = shard(of: slot)
-        var (count, byteCount) = (0, 0)
-        return shard.withLock { _ in
-            IndexScan(of: slot, in: shard.directory).step(from: cursor, to: end, hiding: shared.fences) {
-                entry, _ in
-                guard entry.slotIndex == slot.index else { return true }
-                // Safe because the key stays in place while the shard is locked.
-                let extent = entry.isCollection ? extent(unsafe entry.keyBytes.span, entry.version) : .whole
-                entry.visitPortableForm(settings.dictionary, shared.tags, extent: extent) {
-                    byteCount += Entry.headerByteCount + entry.keyByteCount + $1.count
-                    body(unsafe entry.keyBytes.span, $0, $1, entry.wasHotLately)
-                }
-                count += 1
-                return count < limit && byteCount < byteLimit
-            }
         }
     }
 }

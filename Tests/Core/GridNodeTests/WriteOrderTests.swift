@@ -125,6 +125,8 @@ struct WriteOrderTests {
         let key = cluster.key(ownedBy: [0, 1])
         for value in ["old", "new"] { _ = cluster.write(value, key, at: 0) }
         #expect((0..<3).map { cluster.read(key, at: $0) } == ["new", "new", "new"])
+        // The primary reports the key as hot, and any message would end its silence.
+        cluster.wire.advance(by: .seconds(1))
 
         cluster.wire.stations[0].isDeaf = true
         for number in [1, 2] {

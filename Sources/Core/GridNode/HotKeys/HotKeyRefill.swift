@@ -70,7 +70,7 @@ struct HotKeyRefill: ~Copyable {
         questions.follow(ownership, over: &rpc)
         sendProven(over: &rpc, at: now)
         guard let latest = requests.last else { return nextDeadline = .distantFuture }
-        nextDeadline = now.instant + max(Self.shortestInterval, WatermarkQuestions.interval(in: ownership))
+        nextDeadline = now.instant + max(Self.shortestInterval, ownership.backgroundInterval)
         if replica.completeness.absentees.isEmpty { questions.ask(upTo: latest.stamp, over: &rpc, at: now) }
     }
 

@@ -5,13 +5,12 @@ import GridPlacement
 import GridReplication
 import GridStore
 import GridWire
-private import Synchronization
 
 /// Tells the other owners which keys are hot at this node, and marks the keys that are hot at them; see <doc:Replication>.
 ///
 /// One data plane at a time sends the reports. They need no acknowledgement, because further reads report a key again.
 struct HotKeyReporter: ~Copyable {
-    private static let interval = Duration.milliseconds(200)
+    private static let shortestInterval = Duration.milliseconds(200)
 
     private(set) var nextDeadline = Instant.distantFuture
 
@@ -25,10 +24,8 @@ struct HotKeyReporter: ~Copyable {
 
     /// Takes up the work if there is any, and no other plane has done so.
     mutating func claim(at now: Moment) {
-        guard !replica.isReportingHotKeys.load(ordering: .relaxed), entries.hasReports || isFull,
-            !replica.isReportingHotKeys.exchange(true, ordering: .acquiring)
-        else { return }
-        nextDeadline = now.instant + Self.interval
+        guard entries.hasReports || isFull, entries.claimReports() else { return }
+        nextDeadline = now.instant + Self.shortestInterval
     }
 
     mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
@@ -38,10 +35,10 @@ struct HotKeyReporter: ~Copyable {
         // Reads on other threads wake no plane, so a full node keeps looking for reports. Another node needs them only once
         // there are writes, whose messages make a plane claim the work.
         guard keys.isEmpty, !isFull || ownership.others.isEmpty else {
-            return nextDeadline = now.instant + Self.interval
+            return nextDeadline = now.instant + max(Self.shortestInterval, ownership.backgroundInterval)
         }
         nextDeadline = .distantFuture
-        replica.isReportingHotKeys.store(false, ordering: .releasing)
+        entries.resign()
     }
 
     /// Marks the keys that a peer reports, and asks an owner for those that this node may have evicted.
@@ -79,7 +76,10 @@ struct HotKeyReporter: ~Copyable {
         }
         for member in ownership.others where rpc.member(member, of: ownership, supports: .hotKeys) {
             let address = ownership.addresses[Int(member)]
+            // Reports stop without a sign of life, or they would keep a node that hears nothing from seeming silent to its peers.
+            guard messages[Int(member)].count > 0, !rpc.isSilent(address, at: now) else { continue }
             send(messages[Int(member)], as: DataKind.hotKeys, to: address, over: &rpc, at: now)
+            rpc.probe(address, at: now)
         }
     }
 

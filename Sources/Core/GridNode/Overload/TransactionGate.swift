@@ -68,8 +68,11 @@ package final class TransactionGate {
     private var isServingDue = false
 
     package init(for configuration: DataPlaneConfiguration, planeCount: Int = 1) {
+        // The planes divide the first limit too. A window learns only from transactions that end, and a burst on hot keys would
+        // otherwise begin with a queue that outlasts their locks.
+        let leastLimit = max(4 / planeCount, 2)
         emptyWindow = RequestWindow(
-            limit: 32, within: 4...max(1_024 / planeCount, 128),
+            limit: max(32 / planeCount, leastLimit), within: leastLimit...max(1_024 / planeCount, 128),
             timeout: min(configuration.readTimeout, configuration.writeTimeout),
             reviewInterval: configuration.writeTimeout * Self.countedTimeoutCount)
     }

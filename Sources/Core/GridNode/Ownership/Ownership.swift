@@ -215,6 +215,9 @@ package final class Ownership: Sendable {
         table.owners(of: slot).filter { $0 != localIndex }
     }
 
+    /// The time between rounds of a message to every member, at which a node sends about 100 of them per second.
+    var backgroundInterval: Duration { .milliseconds(10) * table.members.count }
+
     /// The slots that this node and another member both own, ascending.
     ///
     /// - Complexity: O(1), but O(slots of this node) for the first call.

@@ -17,11 +17,6 @@ struct WatermarkQuestions {
         self.timeout = timeout
     }
 
-    /// The time between rounds at which a node sends at most about 100 questions per second.
-    static func interval(in ownership: Ownership) -> Duration {
-        .milliseconds(10) * ownership.table.members.count
-    }
-
     /// Whether the watermarks cover every member that may have accepted writes.
     func isCurrent(at replica: Replica) -> Bool {
         watermarks.ownership === replica.ownership && !replica.isPlacementDue

@@ -55,8 +55,6 @@ package final class Replica: Sendable {
     package let directWrites = DirectWrites()
     /// How many writes this node has replicated of slots whose primary is another member.
     let indirectWriteCount = Atomic<UInt64>(0)
-    /// Whether the ``HotKeyReporter`` of a data plane is at work.
-    let isReportingHotKeys = Atomic(false)
     let refusedCopies = RefusedCopies()
     let refusedReplicas = RefusedReplicas()
     let losses = Losses()

@@ -68,7 +68,7 @@ struct RemovalHorizon: ~Copyable {
         guard replica.completeness.absentees.isEmpty else {
             return nextDeadline = now.instant + Self.intervalDuringAbsence
         }
-        nextDeadline = now.instant + max(Self.shortestInterval, WatermarkQuestions.interval(in: ownership))
+        nextDeadline = now.instant + max(Self.shortestInterval, ownership.backgroundInterval)
         if questions.follow(ownership, over: &rpc) { candidate = nil }
         let delivered = Watermarks(replica: replica).deliveredStamp(of: ownership, at: stamp)
         let asOf = candidate?.asOf ?? stamp

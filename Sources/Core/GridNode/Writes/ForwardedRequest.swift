@@ -64,12 +64,12 @@ struct ForwardedRequest: Sendable {
 
     /// Whether it is a part of a transaction that is certain not to have been executed, and is repeated when its time is up.
     ///
-    /// A failure would tear the transaction, waste its locks, or fail it for load alone while it reads or checks its keys. A request
-    /// that only waits for locks leaves the repetition to its caller.
+    /// A failure would tear the transaction, waste its locks, or fail it for load alone. A request that only waits for locks
+    /// leaves the repetition to its caller.
     var outlastsTimeout: Bool {
         guard case .transaction(let transaction) = operation, options.doubt == nil, !history.mayHaveWritten
         else { return false }
-        return transaction.locking.map { $0.act != .wait } ?? !transaction.isUpdate
+        return transaction.locking.map { $0.act != .wait } ?? (transaction.isJoint || !transaction.isUpdate)
     }
 
     /// Begins the timeout of a user's request anew while its primary answers, until it has waited for `limit` in all.

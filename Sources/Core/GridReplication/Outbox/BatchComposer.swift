@@ -223,14 +223,13 @@ struct BatchComposer {
         _ delivery: SlotDelivery, from start: ScanCursor, after sentCount: Int, _ store: ShardedStore
     ) {
         let (selection, countBefore) = (delivery.selection, entryCount - sentCount)
+        let walk = SlotScan(of: delivery.slot, to: delivery.range?.end, in: store)
         var cursor = selection == .nothing ? nil : start
         while let position = cursor, !isFull {
             stepCount += Self.scanCost
             // A batch of large entries must not outgrow what the owner accepts.
             let room = byteLimit - entries.count - deltas.count
-            cursor = store.scanForHandoff(
-                slot: delivery.slot, from: position, to: delivery.range?.end, byteLimit: room
-            ) {
+            cursor = walk.step(from: position, byteLimit: room) {
                 selection.contains(KeyVersion($1, ofKey: $0)) ? .whole : .outline
             } _: { key, metadata, stored, isHot in
                 guard selection.contains(KeyVersion(metadata.version, ofKey: key)) else {

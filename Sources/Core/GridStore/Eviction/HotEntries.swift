@@ -17,6 +17,11 @@ package struct HotEntries {
 
     package var hasReports: Bool { store.shared.hotReports.hasAny }
 
+    /// Makes the caller the one that sends the reports, until it calls ``resign()``; returns `false` if another one does.
+    package func claimReports() -> Bool { store.shared.hotReports.claim() }
+
+    package func resign() { store.shared.hotReports.resign() }
+
     /// The keys that were reported since the last call.
     package func takeReports() -> [[UInt8]] { store.shared.hotReports.take() }
 
@@ -52,6 +57,7 @@ final class HotReports: Sendable {
     private let keys = Locked<[[UInt8]]>([])
     private let byteCount = Atomic(0)
     private let wanted = Atomic(false)
+    private let isClaimed = Atomic(false)
 
     var isWanted: Bool {
         get { wanted.load(ordering: .relaxed) }
@@ -59,6 +65,12 @@ final class HotReports: Sendable {
     }
 
     var hasAny: Bool { byteCount.load(ordering: .relaxed) > 0 }
+
+    func claim() -> Bool {
+        !isClaimed.load(ordering: .relaxed) && !isClaimed.exchange(true, ordering: .acquiring)
+    }
+
+    func resign() { isClaimed.store(false, ordering: .releasing) }
 
     /// Returns `false` if there is no room or another thread holds the lock, because a read must not wait.
     @discardableResult

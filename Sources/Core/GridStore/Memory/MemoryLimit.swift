@@ -74,7 +74,7 @@ struct MemoryLimit: ~Copyable, Sendable {
     func setAside(byteCount: Int, at now: WallTime) {
         let digestByteCount = shards.sum { $0.table.digests.byteCount }
         let wanted = min(byteCount + digestByteCount, limitInBytes / 4)
-        pool.limitCharge(to: limitInBytes / 4 - wanted)
+        pool.limitCharge(to: limitInBytes / 4 * 3 - wanted)
         wantedAside.store(wanted, ordering: .relaxed)
         asideByteCount.withLock { aside in
             reserve.add(aside - wanted)
