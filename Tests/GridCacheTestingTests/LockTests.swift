@@ -1,5 +1,8 @@
 import GridCache
 import GridCacheTesting
+import GridNode
+import GridStore
+import GridVersioning
 import Testing
 
 @Suite("Locks", .timeLimit(.minutes(3)))
@@ -169,28 +172,16 @@ struct LockTests {
     @Test("After an eviction the next token is greater, and the holder is told")
     func evictedEntry() throws {
         var options = GridCache.Options()
-        (options.memoryLimitInBytes, options.replicaCount) = (4 << 20, 1)
+        options.replicaCount = 1
         let steps = Lockstep(try TestCluster(memberCount: 2, options: options))
         let cache = steps.cluster[steps.cluster.owners(of: "%lock:l")[0]].cache
         let first = LockHolder(at: 0, in: steps)
 
-        let isEvicted = steps.start {
-            var random = SystemRandomNumberGenerator()
-            let value = (0..<8_000).map { _ in UInt8.random(in: 0...255, using: &random) }
-            for number in 0..<50_000 {
-                let key = "\(number)"
-                guard steps.cluster.owners(of: key) == steps.cluster.owners(of: "%lock:l") else { continue }
-                try await cache.set(key, to: value)
-                _ = try await cache.get(key)
-                if number % 256 < 2,
-                    try await cache.keys(matching: "%lock:*").first(where: { _ in true }) == nil
-                {
-                    return true
-                }
-            }
-            return false
-        }
-        #expect(try isEvicted.value())
+        // A store evicts a lock by itself only in a flood of conditional writes.
+        let key = Array("%lock:l".utf8)
+        let latest = Version(timestamp: cache.replica.clock.latest, origin: OriginTag(rawValue: .max))
+        cache.replica.store.evict(key.span, upTo: latest)
+        #expect(cache.replica.store.statistics.evictionCount == 1)
         let second = LockHolder(at: 1, in: steps)
         steps.advance(by: .seconds(4))
 
