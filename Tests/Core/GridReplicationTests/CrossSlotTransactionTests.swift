@@ -74,6 +74,22 @@ struct CrossSlotTransactionTests {
         #expect(acts(next) == ["attempt b", "attempt c", "attempt a"])
     }
 
+    @Test("After an attempt has timed out, all is released and tried again, but only twice")
+    func slowPrimary() {
+        var transaction = transaction()
+        let timeout = OperationFailure.timedOut(answered: 0, required: 1, silent: [])
+        var next = transaction.begin()
+
+        for _ in 0..<3 {
+            #expect(acts(next) == ["attempt b", "attempt c", "attempt a"])
+            next = transaction.receive([granted, .failed(timeout), granted])
+            #expect(acts(next) == ["release b", "release c", "release a"])
+            next = transaction.receive([granted, granted, granted])
+        }
+
+        #expect(next == .ended(.refused(timeout)))
+    }
+
     @Test("A transaction whose reads are postponed holds no lock until it tries again")
     func postponement() {
         let swap = EntryUpdate(key: bytes("a"), value: .store([1]), reportsPrevious: true)

@@ -10,11 +10,11 @@ from pathlib import Path
 
 from Tests.System.releases import baseline
 from Tests.System.rig import program
-from Tests.System.rig.cluster import LOCAL_READS, SMALL_MEMORY, Cluster
+from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
 from Tests.System.rig.resp import CheckError
 
-# Nodes and copies.
-SHAPES = ((3, 3), (5, 2))
+# Nodes, copies, and whether reads go to the primary.
+SHAPES = ((3, 3, True), (5, 2, False))
 KEY_COUNT = 200_000
 ZIPF_EXPONENT = 0.9
 VALUE_BYTE_COUNT = 2000
@@ -22,14 +22,15 @@ KEYS_PER_REQUEST = 50
 TOLERANCE_IN_POINTS = 1.0
 
 
-def measure(binaries: Path, shape: tuple[int, int], read_count: int, seed: int) -> float:
+def measure(binaries: Path, shape: tuple[int, int, bool], read_count: int, seed: int) -> float:
     """Returns the hit ratio in percent; the first third of the load only fills the cluster."""
     dice = random.Random(seed)
     value = dice.randbytes(VALUE_BYTE_COUNT)
     weights = list(itertools.accumulate(rank**-ZIPF_EXPONENT for rank in range(1, KEY_COUNT + 1)))
     turn_count = max(3, read_count // KEYS_PER_REQUEST)
     warm_turn, miss_count = turn_count // 3, 0
-    with Cluster(shape[1], (*SMALL_MEMORY, *LOCAL_READS)) as cluster, ExitStack() as stack:
+    flags = (*SMALL_MEMORY, "--read-from-primary", str(shape[2]).lower())
+    with Cluster(shape[1], flags) as cluster, ExitStack() as stack:
         cluster.start(binaries, shape[0])
         clients = [stack.enter_context(closing(node.resp())) for node in cluster.nodes]
         for turn in range(turn_count):

@@ -62,6 +62,9 @@ package struct CrossSlotTransaction: Sendable {
     /// How many waits there may be beyond one for each part; a wait that gains no part lasts for about a write timeout.
     private static let maximumWaitCount = 128
 
+    /// How often a round that changes nothing is repeated after a timeout, because a primary that lacks CPU time can seem silent.
+    private static let maximumTimeoutCount = 2
+
     private let stepCount: Int
     private let holder: UInt64
     private let concern: WriteConcern
@@ -70,6 +73,7 @@ package struct CrossSlotTransaction: Sendable {
     private var parts: [TransactionParts.Part] { division.all }
     private var phase = Phase.locking
     private var waitCount = 0
+    private var timeoutCount = 0
     private var span: LockSpan
     private let longestSpan: LockSpan
     /// How often locks of the longest span have run out.
@@ -142,8 +146,10 @@ package struct CrossSlotTransaction: Sendable {
         case .yielding, .finishing, .releasing: break
         }
         switch phase {
-        case .locking: return receiveLocks(answers)
+        case .locking:
+            return takeTimeout(among: answers) ? ask(.release, in: .yielding) : receiveLocks(answers)
         case .looking:
+            if takeTimeout(among: answers) { return begin() }
             return .ended(answers.lazy.compactMap(obstacle).first ?? .decided(results(of: answers)))
         case .waiting:
             // The queue for a busy key can be longer than a timeout. If the primary is silent instead, the next attempt shows that.
@@ -153,6 +159,15 @@ package struct CrossSlotTransaction: Sendable {
         case .finishing: return receiveResults(answers)
         case .releasing(let outcome): return .ended(outcome)
         }
+    }
+
+    /// Returns whether a request has timed out and its round is to be repeated, and counts that.
+    private mutating func takeTimeout(among answers: [CacheAnswer]) -> Bool {
+        guard timeoutCount < Self.maximumTimeoutCount,
+            answers.contains(where: { if case .failed(.timedOut) = $0 { true } else { false } })
+        else { return false }
+        timeoutCount += 1
+        return true
     }
 
     private mutating func receiveLocks(_ answers: [CacheAnswer]) -> Progress {

@@ -27,7 +27,8 @@ struct MemoryShelves: ~Copyable {
 
     /// Whether idle blocks make the pool larger than it ever had to be: they are too small for what is asked for now.
     var hasSurplus: Bool {
-        takenByteCount + idleByteCount > peakByteCount + peakByteCount / 256 + Self.toleratedByteCount
+        takenByteCount + idleByteCount + chargedByteCount > peakByteCount + peakByteCount / 256
+            + Self.toleratedByteCount
     }
 
     /// By how much the charge changes now; it follows the stranded bytes in steps, because each rise makes a writer evict.
