@@ -31,7 +31,8 @@ struct Workspace: Sendable {
     /// Keys that commands asked for without a copy being there; their entries are guessed, so that one run finds many.
     private(set) var missingKeys: [[UInt8]] = []
     private var guesses: KeyGuesses
-    private var listings = KeyListings()
+    /// `nil` until the first listing, since few runs have one.
+    private var listings: KeyListings?
     /// If not, a missing key is taken to be absent.
     var usesModels = false
     /// How many more commands may run on guesses; the budget grows with the arguments, keys and elements that the run has seen.
@@ -321,7 +322,7 @@ struct Workspace: Sendable {
 
     /// Makes what the members have listed, counted or drawn agree with the copies.
     mutating func amend(_ found: inout ClusterQueryResults, of clusterQuery: ClusterQuery) {
-        var listings = exchange(&self.listings, with: KeyListings())
+        var listings = self.listings.take() ?? KeyListings()
         let consulted = listings.amend(&found, of: clusterQuery, by: copies, of: keys, index: knownIndex)
         self.listings = listings
         for index in consulted where !copies[index].isChanged { copies[index].isRead = true }
