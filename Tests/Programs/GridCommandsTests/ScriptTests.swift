@@ -260,18 +260,21 @@ struct ScriptTests {
                 == "-ERR the script used more than 5000000 instructions\r\n")
     }
 
-    @Test("The scripts of a transaction have the time of one script together")
+    @Test("A script that runs out of time refuses its whole transaction")
     mutating func timeInTransactions() {
         applyTimeLimit()
         harness.command("MULTI")
         for script in [
-            "local s = ('x'):rep(1000000) while true do s:upper() end", "return redis.call('get',KEYS[1])",
+            "return redis.call('incr',KEYS[1])", "local s = ('x'):rep(1000000) while true do s:upper() end",
         ] {
             #expect(evaluate(script, "1", "a") == "+QUEUED\r\n")
         }
-        let error = "-ERR the script used more than 100 milliseconds\r\n"
 
-        #expect(harness.command("EXEC") == "*2\r\n" + error + error)
+        #expect(
+            harness.command("EXEC")
+                == "-EXECABORT Transaction discarded because of: the script used more than 100 milliseconds\r\n"
+        )
+        #expect(harness.command("EXISTS a") == ":0\r\n")
         #expect(evaluate("return 1", "0") == ":1\r\n")
     }
 

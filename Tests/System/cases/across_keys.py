@@ -49,6 +49,75 @@ def unlock_behind_write(stage: Stage) -> None:
         stage.report(f"{words[0]}: {lost} of {total} updates were lost", holds=lost == 0 < total)
 
 
+def unlock_of_any_kind(stage: Stage) -> None:
+    """No removal takes effect while a paused primary holds up a write that was pipelined ahead of it."""
+    cluster = stage.cluster(3, _PRIMARY_READS)
+    holder, other = stage.client(cluster.nodes[0]), stage.client(cluster.nodes[2])
+    takes: list[Command] = []
+    releases: list[Command] = []
+    for number in range(8):
+        hash_, set_, ranks, count = (f"{kind}:{number}" for kind in ("hash", "set", "ranks", "count"))
+        takes += [
+            ("HSETNX", hash_, "f", 1),
+            ("SADD", set_, "f"),
+            ("ZADD", ranks, "NX", 1, "f"),
+            ("INCR", count),
+        ]
+        releases += [("HDEL", hash_, "f"), ("SREM", set_, "f"), ("ZREM", ranks, "f"), ("DEL", count)]
+    holder.perform(takes)
+    writes: list[Command] = [("SET", f"data:{number}", "new") for number in range(40)]
+    watchers = [stage.client(cluster.nodes[2]) for _ in releases]
+    cluster.nodes[1].process.send_signal(signal.SIGSTOP)
+    try:
+        holder.socket.sendall(b"".join(map(encode, writes + releases)))
+        time.sleep(0.05)
+        for watcher, release in zip(watchers, releases, strict=True):
+            watcher.socket.sendall(encode(("EXISTS", release[1])))
+        time.sleep(0.05)
+        answered = [watcher for watcher in watchers if select.select([watcher.socket], [], [], 0)[0]]
+        early = sum(watcher.read() == 0 for watcher in answered)
+    finally:
+        cluster.nodes[1].process.send_signal(signal.SIGCONT)
+    for _ in writes + releases:
+        holder.read()
+    left = other.count_present(str(release[1]) for release in releases)
+    figure = f"{early} of {len(answered)} locks were released early, {left} never"
+    stage.report(figure, holds=early == left == 0 < len(answered))
+
+
+def reads_of_moving_keys(stage: Stage) -> None:
+    """Counts and set algebra never mix the states before and after a move between primaries."""
+    mover, reader = map(stage.client, stage.cluster(3, _PRIMARY_READS).nodes[:2])
+    wrong = total = 0
+
+    def move(one: str, two: str) -> None:
+        for _ in range(60):
+            mover.perform([("SMOVE", one, two, "x"), ("SMOVE", two, one, "x")])
+
+    for number in range(6):
+        one, two = f"one:{number}", f"two:{number}"
+        mover.call("SADD", one, "x")
+        reads: list[Command] = [("EXISTS", one, two), ("SINTER", one, two), ("ZUNION", 2, one, two)]
+        with ThreadPoolExecutor(1) as threads:
+            moving = threads.submit(move, one, two)
+            for _ in range(10_000):
+                if moving.done():
+                    break
+                wrong += reader.perform(reads) != [1, [], [b"x"]]
+                total += 1
+            moving.result()
+    stage.report(f"{wrong} of {total} rounds of reads were wrong", holds=wrong == 0 < total)
+
+
+def script_over_budget(stage: Stage) -> None:
+    """A script that exceeds a limit refuses its whole transaction."""
+    client = stage.client(stage.cluster(3).nodes[0])
+    endless = "for _ = 1, 1e9 do end return redis.call('INCR', KEYS[1])"
+    reply = client.pipeline([("MULTI",), ("DECR", "debit"), ("EVAL", endless, 1, "credit"), ("EXEC",)])[-1]
+    changed = client.count_present(["debit", "credit"])
+    stage.report(f"{reply}; {changed} keys changed", holds="EXECABORT" in str(reply) and changed == 0)
+
+
 def push_behind_payload(stage: Stage) -> None:
     """No queue entry appears while a paused primary holds up a payload that was pipelined ahead of it."""
     cluster = stage.cluster(3, _PRIMARY_READS)

@@ -5,8 +5,8 @@ import GridStore
 
 /// The union, intersection or difference of sets or sorted sets, which the entry node computes from their members.
 ///
-/// For a reply the keys are read as for `MGET`: at one instant if they have one primary.
-/// A result that is stored is computed in an ``OptimisticTransaction``.
+/// The keys are read at one instant: within a ``GridNode/ReadWindow`` if this node is the primary of all, and otherwise in an
+/// ``OptimisticTransaction``, as for a result that is stored. A node that reads its own copies reads them separately.
 struct SetAlgebra: Sendable {
     enum Rule: Sendable {
         case union, intersection, difference
@@ -42,7 +42,8 @@ struct SetAlgebra: Sendable {
 
     func reply(as reply: CollectionReply, to client: borrowing ClientState) -> CommandOutcome {
         let operands = SetOperands(keys, of: kind, for: rule)
-        guard !client.isScripted, let place = client.placeOfJointRead(of: keys) else {
+        let place = client.isScripted ? nil : client.placeOfJointRead(of: keys)
+        guard place != nil || !client.isScripted && client.readsUnderLocks(keys) else {
             return self.reply(as: reply, knowing: operands, within: nil, to: client)
         }
         guard place == .here, let replica = client.facilities.replica,

@@ -42,7 +42,10 @@ struct ScriptInterpreter: Sendable {
         swap(&client.reply, &replies)
         (client.keySpace, client.followsRedirections) = selected
         (client.isScripted, client.scriptNanoseconds) = (false, nanoseconds)
-        if case .refused(let reason) = outcome { throw CommandError(message: Array("ERR ".utf8) + reason) }
+        if case .refused(let reason) = outcome {
+            workspace.scriptRefusal = CommandError(message: reason)
+            throw CommandError(message: Array("ERR ".utf8) + reason)
+        }
         guard !monitored.isEmpty, outcome == .replied, !workspace.isInterrupted else { return }
         for request in monitored where CommandTable.standard.isToldToMonitors(request) {
             facilities.tell(request, of: client, isScripted: true)

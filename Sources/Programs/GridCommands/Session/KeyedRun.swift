@@ -181,7 +181,8 @@ struct KeyedRun: ~Copyable {
             withOperand(of: command, request, keyAt: index) {
                 let precedence = Precedence(of: command, operand: $0)
                 pipeline.add(
-                    KeyRequest(action, fingerprint), isSignal: precedence != .plain,
+                    KeyRequest(action, fingerprint), isSignal: precedence.isSignal,
+                    isRemoval: precedence == .removal,
                     key: request.span(at: index), operand: $0, spelling: spelling, by: executor, at: now,
                     waking: &woken)
                 if precedence == .lockAttempt { pipeline.confine(to: fingerprint) }
@@ -200,10 +201,12 @@ struct KeyedRun: ~Copyable {
         _ command: borrowing KeyedCommand, _ request: borrowing RESPRequest, _ client: borrowing ClientState
     ) -> Bool {
         guard command.rule == nil else { return client.changesJointly(at: replica) }
-        return client.readsOneCopy
-            && ReadWindow.place(ofKeyCount: request.count - 1, at: replica) {
-                KeySlot(of: request.span(at: $0 + 1))
-            } != nil
+        guard client.readsOneCopy else { return false }
+        // A count is also read at one instant over several primaries.
+        let isCount = if case .combined(.foundCount) = command.reply { true } else { false }
+        return ReadWindow.place(ofKeyCount: isCount ? 1 : request.count - 1, at: replica) {
+            KeySlot(of: request.span(at: $0 + 1))
+        } != nil
     }
 
     /// Takes a script with one key, which goes to its primary like any other request for one key.

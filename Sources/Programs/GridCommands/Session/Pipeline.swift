@@ -52,6 +52,7 @@ struct Pipeline: Sendable {
         let isUpdate: Bool
         var state: State
         var isSignal = false
+        var isRemoval = false
         /// How far behind this step the next one of its key lies, if that had to wait; otherwise 0.
         var successorDistance: UInt16 = 0
         var byteCount = 0
@@ -60,6 +61,9 @@ struct Pipeline: Sendable {
         var operand = 0..<0
 
         var hash: UInt64 { request.fingerprint.hash }
+
+        /// Whether later removals of other keys wait for it.
+        var holdsUpRemovals: Bool { isUpdate && !isRemoval && state != .answered }
     }
 
     static var maximumStepCount: Int { 256 }
@@ -94,6 +98,8 @@ struct Pipeline: Sendable {
     /// Whether all members can spare locks, and when that was checked.
     private var sparing = (isSupported: false, checkedAt: WallTime(milliseconds: 0))
     private var blockedCount = 0
+    /// Whether a removal may be waiting for a change of another key.
+    private var hasHeldRemoval = false
     private var openUpdateCount = 0
     private var sentReadCount = 0
     private var scriptCount = 0
@@ -165,6 +171,15 @@ struct Pipeline: Sendable {
         return false
     }
 
+    /// Whether a removal of the key with this hash, at `index`, has to wait for a change of another key.
+    private func holdsUpRemoval(of hash: UInt64, at index: Int) -> Bool {
+        let earlier = steps.span.extracting(firstStep..<index)
+        for index in earlier.indices where earlier[index].holdsUpRemovals && earlier[index].hash != hash {
+            return true
+        }
+        return false
+    }
+
     /// Whether a request could overtake an unanswered one for another key, and either of them is an update.
     func couldReorder(_ key: KeyFingerprint, isUpdate: Bool) -> Bool {
         guard isUpdate || openUpdateCount > 0 else { return false }
@@ -201,7 +216,8 @@ struct Pipeline: Sendable {
     /// Adds a step, which gets its answer at once if this node has one and nothing earlier is in the way.
     @inline(__always)
     mutating func add(
-        _ request: KeyRequest, isSignal: Bool = false, key: Span<UInt8>, operand: Span<UInt8>,
+        _ request: KeyRequest, isSignal: Bool = false, isRemoval: Bool = false, key: Span<UInt8>,
+        operand: Span<UInt8>,
         spelling: Span<UInt8>, by executor: Executor, at now: WallTime, waking woken: inout [Outbox]
     ) {
         var (request, isSignal) = (request, isSignal)
@@ -211,7 +227,9 @@ struct Pipeline: Sendable {
         if isBehind, sparing.checkedAt.milliseconds != now.milliseconds {
             sparing = (executor.replica.ownership.isSupported(.sparedLocks), now)
         }
-        if !isBlocked, !(isSignal && isBehind), executor.replica.owns(request.fingerprint.slot) {
+        let isHeld = isRemoval && isBehind && holdsUpRemoval(of: request.fingerprint.hash, at: steps.count)
+        if isHeld { hasHeldRemoval = true }
+        if !isBlocked, !isHeld, !(isSignal && isBehind), executor.replica.owns(request.fingerprint.slot) {
             if isBehind { request.setSparesLock(sparing.isSupported) }
             if let answer = executor.answer(request, key: key, operand: operand, at: now, waking: &woken) {
                 guard isBehind, answer.hasSparedLock else { return add(request, answered: answer) }
@@ -220,12 +238,13 @@ struct Pipeline: Sendable {
         }
         if answers.count == steps.count { answers.append(.missing) }
         if isUpdate { openUpdateCount += 1 }
-        let waits = isBlocked || isSignal && isBehind
+        let waits = isBlocked || isHeld || isSignal && isBehind
         if waits { blockedCount += 1 }
         if isBlocked { queue(behindLatestOf: request.fingerprint.hash) }
         request.size = .unknown
         let step = Step(
             request: request, isUpdate: isUpdate, state: waits ? .blocked : .ready, isSignal: isSignal,
+            isRemoval: isRemoval,
             key: keep(key, spelling: spelling), operand: keep(operand, spelling: spelling))
         steps.append(step)
     }
@@ -337,7 +356,9 @@ struct Pipeline: Sendable {
         var (index, count) = (first, 0)
         while count < followerLimit, steps[index].successorDistance > 0 {
             index += Int(steps[index].successorDistance)
-            guard steps[index].state == .blocked, !steps[index].isSignal || index < overtaking else { break }
+            guard steps[index].state == .blocked, !steps[index].isSignal || index < overtaking,
+                !isHeldRemoval(index)
+            else { break }
             count += 1
         }
         return count
@@ -443,7 +464,8 @@ struct Pipeline: Sendable {
     private mutating func finish(_ index: Int) {
         steps[index].state = .answered
         if steps[index].isUpdate { openUpdateCount -= 1 }
-        guard blockedCount > 0 else { return }
+        guard blockedCount > 0 else { return hasHeldRemoval = false }
+        if _slowPath(hasHeldRemoval) { unblockRemovals() }
         // Whatever waits behind an update that is under way goes on waiting.
         let next = index + Int(steps[index].successorDistance)
         if steps[next].state != .sent || !steps[next].isUpdate { unblock(after: index) }
@@ -470,7 +492,7 @@ struct Pipeline: Sendable {
         for index in firstStep..<steps.count
         where steps[index].hash == hash && steps[index].state != .answered {
             if steps[index].state == .blocked, !steps[index].isUpdate || !isAnyOpen,
-                !steps[index].isSignal || index == first
+                !steps[index].isSignal || index == first, !isHeldRemoval(index)
             {
                 steps[index].state = .ready
                 blockedCount -= 1
@@ -478,6 +500,19 @@ struct Pipeline: Sendable {
             }
             if steps[index].isUpdate { return }
             isAnyOpen = true
+        }
+    }
+
+    @inline(__always)
+    private func isHeldRemoval(_ index: Int) -> Bool {
+        hasHeldRemoval && steps[index].isRemoval && holdsUpRemoval(of: steps[index].hash, at: index)
+    }
+
+    @inline(never)
+    private mutating func unblockRemovals() {
+        for index in findFirstOpen()..<steps.count {
+            guard !steps[index].holdsUpRemovals else { return }
+            if steps[index].isRemoval, steps[index].state == .blocked { unblock(after: index) }
         }
     }
 

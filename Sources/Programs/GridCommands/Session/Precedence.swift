@@ -8,6 +8,10 @@ import GridStore
 enum Precedence: Sendable {
     /// It may overlap with its neighbors, unless it turns out to change a lock.
     case plain
+    /// It deletes a key or an element, which may be a lock of any kind, so it waits for the earlier changes that are no removals.
+    ///
+    /// Removals overlap each other, so a pipeline that alternates them with other changes takes two round trips.
+    case removal
     /// Another client may act on it, so it waits for the commands before it: it adds to a list or a sorted set.
     case signal
     /// A signal for which later commands wait too, because it may take a lock. Every script counts as one.
@@ -22,12 +26,15 @@ enum Precedence: Sendable {
         if case .single(.restored) = command.reply { return }
         if case .ifAbsent = rule.condition {
             self = .lockAttempt
-        } else if rule.operates, let head = OperationHead(operand), CollectionOperation.mayAdd(operand) {
-            switch head.kind {
-            case .list, .sortedSet: self = .signal
-            case .hash: if head.options.contains(.ifAbsent) { self = .lockAttempt }
-            case .set: break
-            }
+        } else if case .delete = rule.action {
+            self = .removal
+        } else if rule.operates, let head = OperationHead(operand) {
+            if case .remove = head.code { self = .removal }
+            guard CollectionOperation.mayAdd(operand) else { return }
+            if head.kind == .list || head.kind == .sortedSet { self = .signal }
+            if head.kind != .list, head.options.contains(.ifAbsent) { self = .lockAttempt }
         }
     }
+
+    var isSignal: Bool { self == .signal || self == .lockAttempt }
 }

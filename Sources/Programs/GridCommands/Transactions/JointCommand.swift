@@ -5,8 +5,9 @@ import GridStore
 
 /// Makes a command atomic that does the same to each of several keys, such as `MSET`, `DEL` or `MGET`.
 ///
-/// Changes become one transaction. Reads are atomic where the keys have one primary. They take key locks only as a last resort,
-/// because those are exclusive, and the readers of a hot key would queue.
+/// Changes become one transaction. Values are read atomically where the keys have one primary. They take key locks only as a last
+/// resort, because those are exclusive, and the readers of a hot key would queue. A count does take them over several primaries,
+/// because it would hide that it mixes two states.
 struct JointCommand: Sendable {
     /// How often values that are too large for a transaction are read before the client gets `BUSY`.
     private static let maximumAttemptCount = 16
@@ -32,7 +33,10 @@ struct JointCommand: Sendable {
             return .replied
         }
         let keys = requests.map(\.key)
-        guard let place = client.placeOfJointRead(of: keys) else { return nil }
+        guard let place = client.placeOfJointRead(of: keys) else {
+            guard case .foundCount = reply, client.readsUnderLocks(keys) else { return nil }
+            return ask(for: client, isUnderLocks: true)
+        }
         guard place == .here, let window = ReadWindow(over: keys, at: replica) else {
             return ask(for: client)
         }
@@ -61,7 +65,7 @@ struct JointCommand: Sendable {
     }
 
     /// Has the primary read the keys in a transaction.
-    private func ask(for client: ClientState) -> CommandOutcome {
+    private func ask(for client: ClientState, isUnderLocks: Bool = false) -> CommandOutcome {
         // The reads of a transaction cause no `keymiss` events.
         guard requests.count <= CrossSlotTransaction.maximumKeyCount,
             !client.facilities.keyEvents.selection.contains(.missed)
@@ -69,7 +73,7 @@ struct JointCommand: Sendable {
         let extent: SlotTransaction.Extent = reply.part == .whole ? .whole : .parts([reply.part])
         let steps = requests.map { SlotTransaction.Step.read(key: $0.key, extent: extent) }
         let isJoint = !client.canDecideTogether(steps.map(\.key))
-        guard !isJoint || steps.count <= SlotJoining.maximumKeyCount else {
+        guard !isUnderLocks, !isJoint || steps.count <= SlotJoining.maximumKeyCount else {
             return transact(SlotTransaction(steps: steps), for: client)
         }
         return .attempt([.transaction(SlotTransaction(steps: steps, isJoint: isJoint), concern: .one)]) {
@@ -129,6 +133,16 @@ extension ClientState {
         return ReadWindow.place(ofKeyCount: keys.count, at: replica) {
             let key = keys[$0]
             return KeySlot(of: key.span)
+        }
+    }
+
+    /// Whether keys without a ``placeOfJointRead(of:)`` can be read under key locks, because this node reads from their primaries.
+    func readsUnderLocks(_ keys: [[UInt8]]) -> Bool {
+        guard keys.count > 1, readsOneCopy, canLockKeys, let replica = facilities.replica else {
+            return false
+        }
+        return keys.allSatisfy { key in
+            ReadWindow.place(ofKeyCount: 1, at: replica) { _ in KeySlot(of: key.span) } != nil
         }
     }
 

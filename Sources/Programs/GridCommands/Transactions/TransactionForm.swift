@@ -247,6 +247,11 @@ extension QueuedCommands {
                     throw CommandError(
                         "EXECABORT Transaction discarded because of: a command cannot be atomic")
                 }
+                // Redis has no such limits, so no client expects the other commands to commit without the script.
+                if let refusal = workspace.scriptRefusal {
+                    throw CommandError(
+                        message: Array("EXECABORT Transaction discarded because of: ".utf8) + refusal.message)
+                }
                 let maximum = client.configuration.maximumReplyByteCount
                 guard earlierByteCount + client.reply.byteCount > maximum else { return }
                 throw CommandError(

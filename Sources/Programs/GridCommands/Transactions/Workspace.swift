@@ -46,6 +46,8 @@ struct Workspace: Sendable {
     private var messageByteCount = 0
     /// What is left of an `EXEC` once the changes are made.
     var remainder: [Transaction.Remainder] = []
+    /// The error of a script that has exceeded a limit, which refuses its whole transaction.
+    var scriptRefusal: CommandError?
     /// The journal of keyspace events; `nil` unless they are published.
     var events: EventJournal?
     /// The journal of reads; `nil` unless the client tracks what it reads.
