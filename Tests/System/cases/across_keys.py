@@ -115,7 +115,7 @@ def script_over_budget(stage: Stage) -> None:
     endless = "for _ = 1, 1e9 do end return redis.call('INCR', KEYS[1])"
     reply = client.pipeline([("MULTI",), ("DECR", "debit"), ("EVAL", endless, 1, "credit"), ("EXEC",)])[-1]
     changed = client.count_present(["debit", "credit"])
-    stage.report(f"{reply}; {changed} keys changed", holds="EXECABORT" in str(reply) and changed == 0)
+    stage.report(f"{reply!r}; {changed} keys changed", holds="EXECABORT" in str(reply) and changed == 0)
 
 
 def push_behind_payload(stage: Stage) -> None:

@@ -48,7 +48,7 @@ def reload_keeps_limit(stage: Stage) -> None:
     client.call("CONFIG", "SET", "maxmemory", "128mb")
     _reload(node)
     limit = client.call("CONFIG", "GET", "maxmemory")
-    stage.report(f"{limit}", holds=limit == [b"maxmemory", b"%d" % (128 * MEBIBYTE)])
+    stage.report(f"{limit!r}", holds=limit == [b"maxmemory", b"%d" % (128 * MEBIBYTE)])
 
 
 def delayed_flush(stage: Stage) -> None:
