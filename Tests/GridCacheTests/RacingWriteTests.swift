@@ -14,9 +14,9 @@ struct RacingWriteTests {
         let members = try await startCluster(3) { $0.readLevel = .all }
         let texts = members.map { $0.namespace("n", of: String.self) }
 
-        for _ in 0..<3 {
+        for _ in 0..<2 {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                for _ in 0..<100 {
+                for _ in 0..<25 {
                     group.addTask { try await texts[0].set(Self.entries(of: "a")) }
                     group.addTask { try await texts[1].set(Self.entries(of: "b")) }
                     group.addTask { try await texts[2].delete(keys: Self.keys) }

@@ -68,11 +68,27 @@ struct PrecedenceTests {
     func plain() {
         other.command("MSET b 1 c 1 d 1")
 
-        client.pipeline(["SET a 1", "SET b 2", "EXPIRE c 9", "DEL d", "HSET e f 1", "SADD g 1", "LPOP h"])
+        client.pipeline(["DEL d", "SET a 1", "SET b 2", "EXPIRE c 9", "HSET e f 1", "SADD g 1", "LPOP h"])
 
-        #expect(client.keysUnderWay == ["a", "b", "c", "d", "e", "g", "h"])
-        #expect(client.drain { $0 - 1 } == "+OK\r\n+OK\r\n:1\r\n:1\r\n:1\r\n:1\r\n$-1\r\n")
+        #expect(client.keysUnderWay == ["d", "a", "b", "c", "e", "g", "h"])
+        #expect(client.drain { $0 - 1 } == ":1\r\n+OK\r\n+OK\r\n:1\r\n:1\r\n:1\r\n$-1\r\n")
         #expect(client.requests.count == 7)
+    }
+
+    @Test(
+        "Removals wait for the other changes before them, and then overlap",
+        arguments: ["DEL x", "HDEL x f", "SREM x f", "ZREM x f"])
+    func removal(command: String) {
+        client.pipeline(["SET a 1", command, "SET b 1", "DEL y"])
+        #expect(client.keysUnderWay == ["a", "b"])
+
+        for _ in 0..<2 {
+            client.answerDispatched(at: 0)
+            _ = client.wait(.zero)
+        }
+
+        #expect(client.keysUnderWay == ["x", "y"])
+        #expect(client.drain() == "+OK\r\n:0\r\n+OK\r\n:0\r\n")
     }
 
     @Test(

@@ -43,7 +43,10 @@ struct SetAlgebra: Sendable {
     func reply(as reply: CollectionReply, to client: borrowing ClientState) -> CommandOutcome {
         let operands = SetOperands(keys, of: kind, for: rule)
         let place = client.isScripted ? nil : client.placeOfJointRead(of: keys)
-        guard place != nil || !client.isScripted && client.readsUnderLocks(keys) else {
+        if place == nil {
+            if !client.isScripted, JointCommand.readsUnderLocks(keys, client) {
+                return transaction(replyingAs: reply)
+            }
             return self.reply(as: reply, knowing: operands, within: nil, to: client)
         }
         guard place == .here, let replica = client.facilities.replica,

@@ -34,7 +34,7 @@ struct JointCommand: Sendable {
         }
         let keys = requests.map(\.key)
         guard let place = client.placeOfJointRead(of: keys) else {
-            guard case .foundCount = reply, client.readsUnderLocks(keys) else { return nil }
+            guard case .foundCount = reply, Self.readsUnderLocks(keys, client) else { return nil }
             return ask(for: client, isUnderLocks: true)
         }
         guard place == .here, let window = ReadWindow(over: keys, at: replica) else {
@@ -42,6 +42,15 @@ struct JointCommand: Sendable {
         }
         return .proceed(requests, reading: reply.part) { answers, client in
             window.areUnchanged(keys) ? write(answers, &client) : ask(for: client)
+        }
+    }
+
+    /// Whether keys that have several primaries can be read under key locks, because the client's node reads from primaries.
+    static func readsUnderLocks(_ keys: [[UInt8]], _ client: borrowing ClientState) -> Bool {
+        guard keys.count > 1, client.readsOneCopy, client.canLockKeys, let replica = client.facilities.replica
+        else { return false }
+        return keys.allSatisfy { key in
+            ReadWindow.place(ofKeyCount: 1, at: replica) { _ in KeySlot(of: key.span) } != nil
         }
     }
 
@@ -133,16 +142,6 @@ extension ClientState {
         return ReadWindow.place(ofKeyCount: keys.count, at: replica) {
             let key = keys[$0]
             return KeySlot(of: key.span)
-        }
-    }
-
-    /// Whether keys without a ``placeOfJointRead(of:)`` can be read under key locks, because this node reads from their primaries.
-    func readsUnderLocks(_ keys: [[UInt8]]) -> Bool {
-        guard keys.count > 1, readsOneCopy, canLockKeys, let replica = facilities.replica else {
-            return false
-        }
-        return keys.allSatisfy { key in
-            ReadWindow.place(ofKeyCount: 1, at: replica) { _ in KeySlot(of: key.span) } != nil
         }
     }
 
