@@ -148,7 +148,8 @@ extension GridcachedTests {
             #expect(
                 try client.call("CONFIG", "GET", "maxmemory")
                     == .array([.bulk("maxmemory"), .bulk("\(2000 << 20)")]))
-            #expect(!node.log.contains("setting=storage"))
+            #expect(node.log.contains("configuration.changed setting=storage.max_memory_mb value=2000"))
+            #expect(!node.log.contains("configuration.waits setting=storage"))
 
             try SecretFile.write(settings("loud"), to: file)
             node.send(SIGHUP)
