@@ -82,13 +82,14 @@ struct PrecedenceTests {
         client.pipeline(["SET a 1", command, "SET b 1", "DEL y"])
         #expect(client.keysUnderWay == ["a", "b"])
 
+        var replies = ""
         for _ in 0..<2 {
             client.answerDispatched(at: 0)
-            _ = client.wait(.zero)
+            replies += client.wait(.zero)
         }
 
         #expect(client.keysUnderWay == ["x", "y"])
-        #expect(client.drain() == "+OK\r\n:0\r\n+OK\r\n:0\r\n")
+        #expect(replies + client.drain() == "+OK\r\n:0\r\n+OK\r\n:0\r\n")
     }
 
     @Test(
