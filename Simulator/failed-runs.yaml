@@ -358,3 +358,6 @@ runs:
   - scenario: Simulator/regressions/overload-79.json
     seed: 79
     cause: a primary kept an expired attempt of a write while it waited for a silent member, which left no time for the retry
+  - scenario: Simulator/regressions/random-190.json
+    seed: 190
+    cause: a leaving primary counted a member that denied being an owner, although its own placement had not changed yet

@@ -219,7 +219,7 @@ struct ReadCoordinator: ~Copyable {
         at now: Moment
     ) throws(WireError) {
         let answer = try reader.readReplicaAnswer()
-        let isOwner = try reader.readOwnerMark() || replica.isLeaving
+        let isOwner = try reader.readOwnerMark() || replica.isAheadOfPeers
         // Only an old entry comes with marks of the partition history.
         let marks = try reader.readMarks()
         if reader.remainingByteCount > 0 {

@@ -275,6 +275,9 @@ package final class Replica: Sendable {
 
     var isLeaving: Bool { slots.lifecycle.isLeaving }
 
+    /// Whether this node has dropped itself from its placement, so that its successors do not consider themselves owners yet.
+    var isAheadOfPeers: Bool { isLeaving && slots.ownedCount == 0 }
+
     /// Throws unless the node serves clients.
     package func checkIsServing() throws(OperationFailure) {
         guard !servesUsers else { return }

@@ -291,7 +291,7 @@ struct ReplicationReceiver: ~Copyable {
     func readAnswer(_ reader: inout WireReader) throws(WireError) -> BatchAnswer {
         BatchAnswer(
             receipt: ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries,
-            isOwner: try reader.readOwnerMark() || replica.isLeaving, pause: try reader.readPause(),
+            isOwner: try reader.readOwnerMark() || replica.isAheadOfPeers, pause: try reader.readPause(),
             missing: try reader.readRefusedDeltas())
     }
 }

@@ -198,7 +198,7 @@ struct WriteCoordinator: ~Copyable {
                 holdings: holdings, from: node, position: position, for: key, over: &rpc, at: now)
         case (.confirmation(let key, let node, let index), DataKind.replicated):
             let receipt = ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries
-            let isOwner = try reader.readOwnerMark() || replica.isLeaving
+            let isOwner = try reader.readOwnerMark() || replica.isAheadOfPeers
             let (_, missing) = (try reader.readPause(), try reader.readRefusedDeltas())
             step = confirmer.receive(
                 receipt, isOwner: isOwner, missing: missing.first, from: node, about: index, for: key,
