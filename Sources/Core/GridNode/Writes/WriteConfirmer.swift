@@ -154,6 +154,16 @@ struct WriteConfirmer: ~Copyable {
         return true
     }
 
+    /// The members that have to drop their near copies before a write of this concern is acknowledged.
+    static func copyHolders(toRecallFor concern: WriteConcern, at replica: Replica, now: Instant) -> [Outbox]
+    {
+        // Members in another zone get their near copies from another owner, so this node knows only of their leases.
+        guard concern == .all, replica.copyHolders.mayHaveAny || replica.ownership.proximity.spansZones else {
+            return []
+        }
+        return replica.ownership.outboxes.compactMap { $0 }.filter { now < $0.copyLeaseEnd }
+    }
+
     // MARK: Private
 
     private mutating func recallCopies(
@@ -162,7 +172,7 @@ struct WriteConfirmer: ~Copyable {
     ) {
         let end =
             now.instant + min(configuration.failoverTimeout, forwarded.endsAt.elapsed(since: now.instant) / 2)
-        for holder in replica.copyHolders(toRecallFor: forwarded.concern, at: now.instant) {
+        for holder in Self.copyHolders(toRecallFor: forwarded.concern, at: replica, now: now.instant) {
             let request = rpc.ask(
                 holder.address, kind: DataKind.recall, purpose: .write(.recall(key)), at: now
             ) {
@@ -301,15 +311,6 @@ struct WriteConfirmer: ~Copyable {
             // The replica has already counted the writes that did not fit into an outbox.
             effects.wokenOutboxes += replica.ownership.tellOfGap(in: write.slot)
         }
-    }
-}
-
-extension Replica {
-    /// The members that have to drop their near copies before a write of this concern is acknowledged.
-    func copyHolders(toRecallFor concern: WriteConcern, at now: Instant) -> [Outbox] {
-        // Members in another zone get their near copies from another owner, so this node knows only of their leases.
-        guard concern == .all, copyHolders.mayHaveAny || ownership.proximity.spansZones else { return [] }
-        return ownership.outboxes.compactMap { $0 }.filter { now < $0.copyLeaseEnd }
     }
 }
 

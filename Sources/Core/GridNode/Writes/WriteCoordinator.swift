@@ -388,7 +388,8 @@ struct WriteCoordinator: ~Copyable {
                         delta: made.write.delta))
             }
             if made.write.needsConfirmation(for: forwarded.concern)
-                || !replica.copyHolders(toRecallFor: forwarded.concern, at: now.instant).isEmpty
+                || !WriteConfirmer.copyHolders(toRecallFor: forwarded.concern, at: replica, now: now.instant)
+                    .isEmpty
             {
                 unconfirmed.append(made)
             } else {
