@@ -71,6 +71,8 @@ enum FrameAccount {
         case DataKind.hotKeys: "hot keys"
         case DataKind.missingHotKeys: "missing hot keys"
         case DataKind.hotEntries: "hot entries"
+        case DataKind.collectionPart: "collection part"
+        case DataKind.collectionPartAnswer: "collection part reply"
         case DataKind.flush: "flush"
         case DataKind.flushAnswer: "flush reply"
         case DataKind.barrier: "barrier"

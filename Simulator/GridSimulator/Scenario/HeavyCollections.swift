@@ -21,6 +21,8 @@ enum HeavyCollections {
             large.pause = .milliseconds(4) * large.clientCount
             collections.large = large
             scenario.threadBytesPerSecond = 25 << 20
+            // Collections of these sizes are then transferred in parts.
+            if roll != 2 { scenario.configuration.storage.maximumValueInMebibytes = 1 }
         }
         if roll <= 1 {
             var churn = Churn()

@@ -8,15 +8,23 @@
 #define MAP_NORESERVE 0
 #endif
 
-void *grid_map(size_t byte_count) {
-    void *address =
-        mmap(NULL, byte_count, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+static void *map(size_t byte_count, int protection) {
+    void *address = mmap(NULL, byte_count, protection, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (address == MAP_FAILED) return NULL;
 #if defined(MADV_NOHUGEPAGE)
     // The kernel would fill the holes of `grid_give_back` again, in order to make huge pages.
     madvise(address, byte_count, MADV_NOHUGEPAGE);
 #endif
     return address;
+}
+
+void *grid_map(size_t byte_count) { return map(byte_count, PROT_READ | PROT_WRITE); }
+
+void *grid_reserve(size_t byte_count) { return map(byte_count, PROT_NONE); }
+
+bool grid_commit(void *address, size_t byte_count) {
+    const uintptr_t start = (uintptr_t)address & ~(grid_page_byte_count() - 1);
+    return mprotect((void *)start, (uintptr_t)address + byte_count - start, PROT_READ | PROT_WRITE) == 0;
 }
 
 void grid_unmap(void *address, size_t byte_count) {

@@ -98,6 +98,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let namedSettings = Capabilities(rawValue: 1_099_511_627_776)
     /// Reports of hot keys, and the return of hot entries to an owner that lacks them.
     package static let hotKeys = Capabilities(rawValue: 2_199_023_255_552)
+    /// The transfer of a large collection in parts.
+    package static let collectionParts = Capabilities(rawValue: 4_398_046_511_104)
 
     /// What this code understands.
     package static let current: Capabilities = [
@@ -107,6 +109,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
         .visibility, .counterBounds, .forgetting, .sharedPolls, .postponements, .clientReports, .fieldExpiry,
         .watchDeadlines, .messageBatches, .jointTransactions, .slotClaims, .prompts, .requestChains,
-        .longLocks, .sparedLocks, .namedSettings, .hotKeys,
+        .longLocks, .sparedLocks, .namedSettings, .hotKeys, .collectionParts,
     ]
 }

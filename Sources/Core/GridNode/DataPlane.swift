@@ -43,6 +43,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private var copyLeases: CopyLeases
     private var hotKeys: HotKeyReporter
     private var refill: HotKeyRefill
+    private var transfers: CollectionTransfers
     private var traces = RequestTraces()
     private var ownership = Ownership.none
     /// The ID of the next operation or cluster query of a user.
@@ -74,6 +75,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         copyLeases = CopyLeases(replica: replica, writeTimeout: configuration.writeTimeout)
         hotKeys = HotKeyReporter(replica: replica)
         refill = HotKeyRefill(replica: replica, configuration: configuration)
+        transfers = CollectionTransfers(replica: replica, configuration: configuration)
         sender = ReplicationSender(replica: replica, configuration: configuration)
         receiver = ReplicationReceiver(replica: replica, configuration: configuration)
         queries = ClusterQueries(replica: replica, configuration: configuration)
@@ -102,6 +104,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 min(next, min(copyLeases.nextDeadline, receiver.nextDeadline)),
                 min(removals.nextDeadline, rpc.links.answersAreDueAt))
             next = min(min(next, confirmation.nextDeadline), min(hotKeys.nextDeadline, refill.nextDeadline))
+            next = min(next, transfers.nextDeadline)
             if polls.count > 0 { next = min(next, polls.nextDeadline) }
             return next == .distantFuture ? nil : next
         }
@@ -177,6 +180,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         hotKeys.reachedDeadline(over: &rpc, at: now)
         refill.reachedDeadline(over: &rpc, at: now)
         receiver.reachedDeadline(over: &rpc, at: now)
+        transfers.claim(at: now)
+        transfers.reachedDeadline(over: &rpc, at: now)
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
         replica.sendInvalidations(waking: &rpc.effects.wokenOutboxes)
         rpc.links.releaseAnswers(at: now.instant)
@@ -625,7 +630,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 .serve(message, &reader, over: &rpc, at: now)
         case DataKind.hotKeys: try hotKeys.serve(message, &reader, over: &rpc, at: now)
         case DataKind.missingHotKeys: try refill.serveRequest(message, &reader, over: &rpc, at: now)
-        case DataKind.hotEntries: try refill.serveEntries(message, &reader, at: now)
+        case DataKind.hotEntries:
+            try refill.serveEntries(message, &reader, from: links.peer(of: link), at: now)
+        case DataKind.collectionPart: try transfers.serve(message, &reader, over: &rpc, at: now)
         case DataKind.trace: traces.announce(header.request, on: link, try reader.readTraceContext())
         case _ where DataKind.isAnswer(kind): try receiveAnswer(message, &reader, at: now)
         default: rpc.decline(kind: kind, header, on: link, at: now)
@@ -635,6 +642,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         removals.claim(at: now)
         confirmation.claim(at: now)
         hotKeys.claim(at: now)
+        transfers.claim(at: now)
         resumeDegradedReads(at: now)
     }
 
@@ -678,6 +686,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
             removals.receive(try reader.readWatermark(), to: key)
         case .hotKeyRefill where kind == DataKind.watermarkAnswer:
             refill.receive(try reader.readWatermark(), to: key, over: &rpc, at: now)
+        case .collectionPart(let collection) where kind == DataKind.collectionPartAnswer:
+            let part = reader.remainingByteCount > 0 ? try CollectionPart(from: &reader) : nil
+            transfers.receive(part, ofKey: collection, at: now)
         case .slotClaim where kind == DataKind.slotClaimAnswer: try confirmation.receive(&reader, to: key)
         case .flush(let flush, let node) where kind == DataKind.flushAnswer:
             fences.receive(try reader.readFlushAnswer(), from: node, for: flush, over: &rpc, at: now)
@@ -717,6 +728,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .requestBatch, .read, .boundedRead, .watermark, .flush, .barrier, .clusterQuery, .batch,
             .indirectBatch, .sharedPoll, .messages, .indirectMessages, .slotClaim, .hotKeyRefill,
+            .collectionPart,
             .comparison, .invalidation, .fences, .changes, .removalHorizon, .visibility, .invalidations:
             return
         }
@@ -739,6 +751,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .watermark: boundedReads.receive(nil, to: key, over: &rpc, at: now)
         case .removalHorizon: removals.receive(nil, to: key)
         case .hotKeyRefill: refill.receive(nil, to: key, over: &rpc, at: now)
+        case .collectionPart(let collection): transfers.receive(nil, ofKey: collection, at: now)
         case .slotClaim: confirmation.fail(over: &rpc)
         case .write(let question):
             writes.fail(question, wasSent: wasSent, over: &rpc, at: now)
@@ -794,6 +807,8 @@ extension PeerRequest {
         case removalHorizon
         /// A request for a member's watermark, on behalf of the ``HotKeyRefill``.
         case hotKeyRefill
+        /// A request for the next part of the collection with this key.
+        case collectionPart([UInt8])
         case slotClaim
         case write(WriteCoordinator.Question)
         case flush(FlushCoordinator.Key, node: UInt16)

@@ -50,7 +50,9 @@ extension ShardedStore {
             if let ended {
                 body(ended, Span())
             } else {
-                entry?.visitPortableForm(settings.dictionary, shared.tags, extent: extent, body)
+                entry?.visitPortableForm(
+                    settings.dictionary, shared.tags, extent: extent,
+                    wholeByteLimit: shared.collections.wholeByteLimit(settings), body)
             }
             if let now, entry?.isExpired(at: now) == true { shard.endExpired(key, fingerprint, at: now) }
             return entry != nil
@@ -63,7 +65,7 @@ extension ShardedStore {
         _ body: (EntryMetadata, Span<UInt8>) throws(Failure) -> Value
     ) throws(Failure) -> Value? {
         var result: Result<Value, Failure>?
-        visitStoredEntry(forKey: key, in: slot, readAt: now) { metadata, stored in
+        visitStoredEntry(forKey: key, in: slot, readAt: now, extent: .flat) { metadata, stored in
             do throws(Failure) { result = .success(try body(metadata, stored)) } catch {
                 result = .failure(error)
             }

@@ -79,6 +79,8 @@ extension ShardedStore {
         shared.readers.addStatistics(to: &total)
         for shard in shards { shard.withLock { $0.addStatistics(to: &total) } }
         total.liveEntryCount = max(0, total.liveEntryCount - shared.fences.unsweptCount)
+        total.arenaByteCount += memory.pool.growableByteCount
+        total.peakByteCount += memory.pool.growableByteCount
         // Memory moves between shards, so the sum of their peaks can exceed the limit.
         total.peakByteCount = min(total.peakByteCount, memory.greatestLimitInBytes)
         return total

@@ -21,7 +21,7 @@ extension ShardedStore {
         despiteEvictionsUpTo excluded: HybridTimestamp = .maximum, isAdmitted: Bool = false,
         at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
-        try configuration.check(key: key, valueByteCount: stored.count)
+        try configuration.check(key: key, valueByteCount: metadata.isCollection ? 0 : stored.count)
         guard !isFlushed(metadata.version, ofKey: key) else { return .superseded }
         if case .lz4(let claimedByteCount) = metadata.encoding {
             try configuration.check(block: stored, claimedByteCount: claimedByteCount)

@@ -1,3 +1,4 @@
+private import GridCollections
 package import GridIdentity
 
 /// Goes through the entries of some neighbouring slots with one walk through each of their index tables.
@@ -30,13 +31,14 @@ package struct SlotRangeWalk: Sendable {
     /// Calls `body` with some more entries as they are replicated, tombstones and expired ones included.
     ///
     /// It stops at the end of a bucket once they amount to `byteLimit`. Entries that are there throughout the walk are reported at
-    /// least once. `body` runs within a lock and must not call the store.
+    /// least once. `body` may run within a lock, and must not call the store.
     package mutating func step(
-        byteLimit: Int, _ body: (_ key: Span<UInt8>, KeySlot, EntryMetadata, _ stored: Span<UInt8>) -> Void
+        byteLimit: Int, extent: CollectionExtent = .flat,
+        _ body: (_ key: Span<UInt8>, KeySlot, EntryMetadata, _ stored: Span<UInt8>) -> Void
     ) {
         guard let first = rest.last else { return }
         let (store, slots, cursor, shard) = (store, slots, cursor, store.shard(of: first))
-        var byteCount = 0
+        var (byteCount, large) = (0, [(key: [UInt8], slot: KeySlot, byteCount: Int)]())
         let next = shard.withLock { _ in
             IndexScan(of: first, in: shard.directory).step(from: cursor, hiding: store.shared.fences) {
                 entry, _ in
@@ -44,11 +46,22 @@ package struct SlotRangeWalk: Sendable {
                 guard slots.contains(slot) else { return true }
                 byteCount += entry.byteCount
                 // Safe because the key stays in place while the shard is locked.
-                entry.visitPortableForm(store.settings.dictionary, store.shared.tags) {
-                    body(unsafe entry.keyBytes.span, slot, $0, $1)
+                if entry.isGrowable, extent == .flat,
+                    let size = entry.withCollection({ $0.header.elements.byteCount })
+                {
+                    large.append(([UInt8](copying: unsafe entry.keyBytes.span), slot, size))
+                } else {
+                    entry.visitPortableForm(store.settings.dictionary, store.shared.tags, extent: extent) {
+                        body(unsafe entry.keyBytes.span, slot, $0, $1)
+                    }
                 }
                 return byteCount < byteLimit
             }
+        }
+        for (key, slot, size) in large {
+            guard let (metadata, bytes) = CollectionEntries(of: store).copy(ofKey: key.span, byteCount: size)
+            else { continue }
+            body(key.span, slot, metadata, bytes.span)
         }
         self.cursor = next ?? .start
         if next == nil { rest.removeLast() }

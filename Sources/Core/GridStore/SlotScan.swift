@@ -29,7 +29,10 @@ package struct SlotScan {
                 guard entry.slotIndex == slot.index else { return true }
                 // Safe because the key stays in place while the shard is locked.
                 let extent = entry.isCollection ? extent(unsafe entry.keyBytes.span, entry.version) : .whole
-                entry.visitPortableForm(store.settings.dictionary, shared.tags, extent: extent) {
+                entry.visitPortableForm(
+                    store.settings.dictionary, shared.tags, extent: extent,
+                    wholeByteLimit: shared.collections.wholeByteLimit(store.settings)
+                ) {
                     byteCount += Entry.headerByteCount + entry.keyByteCount + $1.count
                     body(unsafe entry.keyBytes.span, $0, $1, entry.wasHotLately)
                 }

@@ -65,7 +65,7 @@ struct LargeEntryTests {
     /// How many small additions a node holds.
     private func addedCount(_ kind: Kind, at number: Int) -> Int? {
         let held = cluster.replicas[number].answer(
-            forKey: key.span, in: KeySlot(of: key.span), extent: .whole)
+            forKey: key.span, in: KeySlot(of: key.span), extent: .flat)
         guard let form = held.form else { return nil }
         guard let type = form.metadata.collectionKind else { return form.bytes.count - Self.byteCount }
         var copy = CollectionCopy(type, flat: form.bytes)
@@ -118,6 +118,97 @@ struct LargeEntryTests {
         #expect([3, 0].map { addedCount(kind, at: $0) } == [20, 20])
         #expect(byteCount < Self.byteCount * 3 / 2)
         #expect(cluster.leftovers == [0, 0, 0, 0])
+    }
+
+    /// Adds 4 MB, which is sent in 16 parts.
+    private func enlarge(_ kind: Kind) {
+        for first in stride(from: 2_000, to: 6_000, by: 100) {
+            cluster.wait(for: adding(first..<first + 100, to: kind, isLarge: true), at: 0)
+        }
+        cluster.wire.advance(by: .seconds(1))
+    }
+
+    @Test(
+        "Changes wait for a collection that comes in parts, even beyond their timeout",
+        arguments: [Kind.hash, .list],
+        [2, 3])
+    func slowTransfer(kind: Kind, entry: Int) {
+        fill(kind)
+        enlarge(kind)
+        for number in 0..<3 { cluster.place(number, on: 4) }
+        var (byteCount, longest) = (0, 0)
+        cluster.wire.onWritten = { [wire = cluster.wire] in
+            (byteCount, longest) = (byteCount + $1.count, max(longest, $1.count))
+            if $1.count > 100_000 { wire.stations[3].isDeaf = true }
+        }
+        defer { cluster.wire.onWritten = nil }
+
+        let operations = (1_000..<1_020).map { cluster.begin(adding($0..<$0 + 1, to: kind), at: entry) }
+        var waited = Duration.zero
+        while waited < .seconds(20), operations.contains(where: { cluster.answer(to: $0, at: entry) == nil })
+        {
+            cluster.wire.advance(by: .milliseconds(90))
+            cluster.wire.undeafen(3)
+            waited += .milliseconds(90)
+        }
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(operations.allSatisfy { cluster.answer(to: $0, at: entry) == applied })
+        #expect([3, 0].map { addedCount(kind, at: $0) } == [4_020, 4_020])
+        #expect(waited > .seconds(1) && longest < 400_000 && byteCount < 6_000_000)
+        #expect(cluster.leftovers == [0, 0, 0, 0])
+    }
+
+    @Test(
+        "An owner that is further behind than the journal fetches the parts once",
+        arguments: [Kind.hash, .list])
+    func beyondJournal(kind: Kind) {
+        fill(kind)
+        enlarge(kind)
+        var byteCount = 0
+        cluster.wire.onWritten = { byteCount += $1.count }
+
+        cluster.wait(for: adding(7_000..<8_000, to: kind, isLarge: true), at: 0)
+        for number in 1_000..<1_050 {
+            cluster.wait(for: adding(number..<number + 1, to: kind), at: 0)
+            cluster.wire.advance(by: .milliseconds(2))
+        }
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(addedCount(kind, at: 1) == 5_050)
+        #expect(byteCount < 6_000_000)
+        #expect(cluster.leftovers == [0, 0, 0, 0])
+    }
+
+    @Test("A slot of several batches is not synced before its collection has been fetched")
+    func handoff() throws {
+        let slot = KeySlot(of: key.span)
+        fill(.hash)
+        enlarge(.hash)
+        for number in 0..<100 {
+            let name = bytes("{") + key + bytes("}\(number)")
+            let value = [UInt8](repeating: 7, count: 20_000)
+            cluster.wait(
+                for: .update(
+                    EntryUpdate(key: name, value: .edit(.append(value)), expiry: .keep), concern: .one), at: 0
+            )
+        }
+        for number in 0..<3 { cluster.place(number, on: 4) }
+        cluster.settle(0)
+        var wasSyncedEarly = false
+        cluster.wire.onWritten = { [joiner = cluster.replicas[3], key] _, _ in
+            if joiner.isSynced(slot), joiner.store.metadata(forKey: key.span, in: slot) == nil {
+                wasSyncedEarly = true
+            }
+        }
+
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[3])
+        _ = outbox.enqueue(SlotSet([slot]), for: .handoff)
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        cluster.wire.advance(by: .seconds(2))
+
+        #expect(!wasSyncedEarly && cluster.replicas[3].isSynced(slot))
+        #expect(addedCount(.hash, at: 3) == 4_000)
     }
 
     @Test("An owner that is behind is sent the changes that it lacks")

@@ -52,6 +52,11 @@ func members(_ numbers: some Sequence<Int>) -> [[UInt8]] {
     numbers.map { bytes("member \($0) of a collection in a test") }
 }
 
+/// A store in which a collection may have 64 KiB.
+func makeStoreOfSmallCollections() -> ShardedStore {
+    makeStore(memoryLimitInBytes: 320 << 10, shardCount: 1, maximumValueByteCount: 64 << 10)
+}
+
 /// The items of a listing as a table: the order of a hash or a set says nothing.
 func table(_ items: [[UInt8]], of kind: CollectionKind) -> [[UInt8]: [UInt8]] {
     let width = kind == .hash || kind == .sortedSet ? 2 : 1

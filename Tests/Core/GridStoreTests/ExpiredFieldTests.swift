@@ -214,14 +214,14 @@ struct ExpiredFieldTests {
 
     @Test("Expired fields make room in a hash at its limit, also at the other owners")
     func room() throws {
-        let owners = (0..<2).map { _ in makeStore(shardCount: 1, maximumValueByteCount: 64 << 10) }
+        let owners = (0..<2).map { _ in makeStoreOfSmallCollections() }
         for owner in owners { try fill(owner, count: 500, stays: true) }
         let addition = CollectionOperation.adding(members(1_000..<1_400), to: .hash)
 
         #expect(try owners[0].operate(addition, key, version(3)).status == .tooManyBytes)
         #expect(try owners[0].operate(addition, key, version(1_000), at: end).number == 400)
 
-        let sent = try #require(owners[0].sent(key, .changes(since: version(2))))
+        let sent = try #require(owners[0].sent(key, .flat))
         try owners[1].merge(sent.stored, key, sent.metadata, at: end)
         #expect(try owners[1].elements(key, of: .hash, at: end).count == 401)
     }

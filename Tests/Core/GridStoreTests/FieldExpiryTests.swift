@@ -18,7 +18,8 @@ struct FieldExpiryTests {
     private func send(from source: ShardedStore, to target: ShardedStore, _ extent: CollectionExtent = .whole)
         throws
     {
-        let sent = try #require(source.sent(key, extent))
+        var sent = try #require(source.sent(key, extent))
+        if CollectionExtent.isReference(sent.stored.span) { sent = try #require(source.sent(key, .flat)) }
         try #require(try target.merge(sent.stored, key, sent.metadata) != .lacksBase)
     }
 
@@ -96,7 +97,7 @@ struct FieldExpiryTests {
 
     @Test("Expiries that would take a hash above its limit are refused, and it stays whole")
     func limit() throws {
-        let fields = members(0..<900)
+        let (fields, primary) = (members(0..<900), makeStoreOfSmallCollections())
         try primary.operate(.adding(fields, to: .hash), key, version(1))
 
         let result = try primary.operate(.expiring(fields, at: start + .seconds(1)), key, version(2))

@@ -63,6 +63,25 @@ struct TransactionCostTests {
 
     init() throws { node = try LoneNode(maximumValueByteCount: 1 << 20) }
 
+    @Test(
+        "A collection that exceeds a message stays at its primary, however often a script changes it",
+        arguments: [ScriptPlace.primary, .entryNode])
+    func tooLargeToCopy(place: ScriptPlace) throws {
+        let node = try LoneNode()
+        let (client, padding) = (try place.connect(to: node), String(repeating: "x", count: 1_000))
+        for first in stride(from: 0, to: 100, by: 10) {
+            node.connect().call(["RPUSH", "list"] + (first..<first + 10).map { "\($0)\(padding)" })
+        }
+        let script = "local n = 0 for i = 1, 40 do n = redis.call('rpush', KEYS[1], n) end return n"
+
+        #expect(client.call(["EVAL", script, "1", "list"]) == ":140\r\n")
+        for command in ["RENAME list other", "COPY list other"] {
+            #expect(client.command(command).hasPrefix("-ERR"))
+        }
+        #expect(client.transaction(["SET other 1", "RENAME list other"]).hasPrefix("-EXECABORT"))
+        #expect([client.command("LLEN list"), client.command("EXISTS other")] == [":140\r\n", ":0\r\n"])
+    }
+
     private func stringCommand(_ random: inout SeededRandom) -> String {
         let places = [0, 1, 9, 70_000, 70_004, 99_990, 99_999, 100_000, 100_020]
         let (offset, bit) = (places[random.next(below: places.count)], random.next(below: 12))

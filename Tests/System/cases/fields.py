@@ -45,8 +45,7 @@ def many_fields_expire(stage: Stage) -> None:
     """400,000 fields expire at one instant; no read or write of their hash waits more than 50 ms."""
     cluster = stage.cluster(2)
     clients, due = [stage.client(node) for node in cluster.nodes], time.time() + 10
-    # Many more would exceed the largest value.
-    _fill(clients[0], "h", min(stage.vary(400_000), 400_000), b"v", due)
+    _fill(clients[0], "h", stage.vary(400_000), b"v", due)
     time.sleep(max(0, due + 0.001 - time.time()))
     exchanges: list[tuple[Command, int | bytes]] = [
         (("HGET", "h", "stays"), b"1"),

@@ -98,7 +98,13 @@ bool grid_fence_all_threads(void);
 /// Only the runtime and C code may speak with the system.
 void *grid_map(size_t byte_count);
 
-/// Gives address space from ``grid_map`` back.
+/// Like ``grid_map``, but nothing can be accessed, or counts as committed memory, before ``grid_commit``.
+void *grid_reserve(size_t byte_count);
+
+/// Makes all pages that a stretch of ``grid_reserve`` touches accessible; returns whether the system allows that.
+bool grid_commit(void *address, size_t byte_count);
+
+/// Gives address space from ``grid_map`` or ``grid_reserve`` back.
 void grid_unmap(void *address, size_t byte_count);
 
 /// The size of the system's pages.

@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
@@ -122,7 +123,9 @@ struct HotKeyRefill: ~Copyable {
     // MARK: As the owner that lacks them
 
     /// Merges the entries of a ``GridReplication/DataKind/hotEntries`` message.
-    func serveEntries(_ message: PeerMessage, _ reader: inout WireReader, at now: Moment) throws(WireError) {
+    func serveEntries(
+        _ message: PeerMessage, _ reader: inout WireReader, from sender: NodeID?, at now: Moment
+    ) throws(WireError) {
         let (placement, stamp) = (try reader.readUInt64(), HybridTimestamp(packed: try reader.readUInt64()))
         let (marks, replica, ownership) = (try reader.readMarks(), replica, replica.ownership)
         // After another placement this node may have forgotten evictions, and after a long transit a later delete.
@@ -136,9 +139,12 @@ struct HotKeyRefill: ~Copyable {
             guard ownership.owns(slot),
                 isTrusted || !replica.historyCheck.isOld(metadata.version, at: now.wall)
             else { return }
-            _ = replica.merge(
+            let receipt = replica.merge(
                 key: key, in: slot, metadata: metadata, stored: stored, despiteEvictionsUpTo: stamp,
                 at: now.wall)
+            if receipt == .lacksBase, let sender {
+                replica.transfers.add(.init(key: [UInt8](copying: key), source: sender, excluded: stamp))
+            }
             entries.mark(key, in: slot)
         }
     }

@@ -3,6 +3,7 @@ import GridIdentity
 import GridMembership
 import GridPlacement
 import GridReplication
+import GridStore
 import GridVersioning
 
 /// A member's leave for a restart, when it is all that distinguishes a placement from the one before.
@@ -59,6 +60,8 @@ struct Placer: Sendable {
             olderMembers: live.filter { !$0.capabilities.contains(.collections) }.map(\.id))
         replica.collections.note(
             membersWithoutFieldExpiry: live.filter { !$0.capabilities.contains(.fieldExpiry) }.map(\.id))
+        CollectionEntries(of: replica.store).note(
+            areTransferredInParts: live.allSatisfy { $0.capabilities.contains(.collectionParts) })
         var ring = live.ringMembers(without: isLeaving || membership.isStandingBack ? [own] : [])
         if isLeaving {
             // If all members are leaving, the ring keeps the others, so that the last one to go can serve until then.

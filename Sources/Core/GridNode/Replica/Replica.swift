@@ -37,6 +37,7 @@ package final class Replica: Sendable {
     package let inbox = MessageInbox()
     package let program = HostProgram()
     package let collections = CollectionGate()
+    let transfers = TransferRegistry()
     package let locks: KeyLocks
     package let upkeep = Upkeep()
     let audience = Audience()

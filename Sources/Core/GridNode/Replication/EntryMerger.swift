@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridReplication
@@ -39,7 +40,8 @@ struct EntryMerger {
                     stored, forKey: key, in: slot, metadata: metadata, despiteEvictionsUpTo: excluded,
                     at: wall)
             switch outcome {
-            case .lacksBase: return .lacksBase
+            case .lacksBase:
+                return isMergedAlready(metadata.version, ofKey: key, in: slot) ? .merged : .lacksBase
             case .alreadyHeld, .superseded:
                 replica.counters.count(.superseded)
                 if replica.store.hasEvicted(near: slot), excluded != .maximum, metadata.isLive(at: wall),
@@ -47,20 +49,63 @@ struct EntryMerger {
                 {
                     return .evicted
                 }
-            case .applied, .joined:
-                if case .joined = outcome {
-                    CollectionCopies(replica).spreadJoin(ofKey: key, in: slot, at: wall)
-                }
-                replica.counters.count(.applied)
-                replica.copyHolders.noteChange(ofKey: key, to: metadata.version)
-                replica.noteChange(ofKey: key, in: slot, to: metadata.version)
+            case .applied, .joined: announce(outcome, of: metadata.version, forKey: key, in: slot, at: wall)
             }
             return .merged
         } catch {
-            if error == .outOfMemory { replica.refusedReplicas.noteRefusal(in: slot, of: replica) }
-            replica.counters.count(.entryRefused)
+            noteRefusal(error, in: slot)
             return .refusedEntries
         }
+    }
+
+    /// Merges a collection that has been fetched in parts; its sender learns the outcome when it repeats the reference.
+    func merge(_ assembly: CollectionAssembly, of order: TransferRegistry.Order, at wall: WallTime) {
+        let (key, version) = (order.key, assembly.metadata.version)
+        let slot = KeySlot(of: key.span)
+        if replica.changedKeys.isRecording { replica.changedKeys.note(key.span, stamped: version.timestamp) }
+        // An entry that the policy never evicts must not be dropped because other keys of its slot were evicted.
+        let isPinned = replica.store.evictionScope == .expiringKeys && assembly.metadata.expiry == nil
+        do throws(StoreError) {
+            let outcome = try CollectionEntries(of: replica.store).merge(
+                assembly, forKey: key.span, despiteEvictionsUpTo: isPinned ? .maximum : order.excluded,
+                at: wall)
+            replica.transfers.noteMerge(of: version, forKey: key)
+            guard outcome == .applied || outcome == .joined else { return }
+            if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
+            announce(outcome, of: version, forKey: key.span, in: slot, at: wall)
+        } catch {
+            refuse(version, ofKey: key, because: error)
+        }
+    }
+
+    /// Gives up a collection that has no room here.
+    func refuse(_ version: Version, ofKey key: [UInt8], because error: StoreError) {
+        CollectionEntries(of: replica.store).refuse(version, ofKey: key.span)
+        replica.transfers.noteMerge(of: version, forKey: key)
+        noteRefusal(error, in: KeySlot(of: key.span))
+    }
+
+    /// Whether the key has a newer state that has taken in the large collection of that version.
+    @inline(never)
+    private func isMergedAlready(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot) -> Bool {
+        replica.transfers.hasMerged(version, forKey: [UInt8](copying: key))
+            && replica.store.metadata(forKey: key, in: slot).map { $0.version > version } == true
+    }
+
+    @inline(__always)
+    private func announce(
+        _ outcome: MergeOutcome, of version: Version, forKey key: Span<UInt8>, in slot: KeySlot,
+        at wall: WallTime
+    ) {
+        if case .joined = outcome { CollectionCopies(replica).spreadJoin(ofKey: key, in: slot, at: wall) }
+        replica.counters.count(.applied)
+        replica.copyHolders.noteChange(ofKey: key, to: version)
+        replica.noteChange(ofKey: key, in: slot, to: version)
+    }
+
+    private func noteRefusal(_ error: StoreError, in slot: KeySlot) {
+        if error == .outOfMemory { replica.refusedReplicas.noteRefusal(in: slot, of: replica) }
+        replica.counters.count(.entryRefused)
     }
 }
 

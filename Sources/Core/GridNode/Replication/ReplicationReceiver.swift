@@ -48,7 +48,7 @@ struct ReplicationReceiver: ~Copyable {
         let relay = Relay(from: sender, placedBy: placement, replica.ownership)
         var relayed: [Outbox] = []
         var receipt = isClockAcceptable ? ReplicationReceipt.merged : .clockTooFarAhead
-        var (isOwner, hasDropped) = (true, false)
+        var (isOwner, hasDropped, isFetching) = (true, false, false)
         var late: [KeySlot] = []
 
         let (replica, relayLimit) = (replica, configuration.writeTimeout)
@@ -98,7 +98,12 @@ struct ReplicationReceiver: ~Copyable {
                 key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)
             switch outcome {
             case .merged: break
-            case .lacksBase: return missing.append(Self.refusal(of: key, at: replica))
+            case .lacksBase:
+                if let sender, CollectionExtent.isReference(stored) {
+                    replica.transfers.add(.init(key: [UInt8](copying: key), source: sender))
+                    isFetching = true
+                }
+                return missing.append(Self.refusal(of: key, at: replica))
             // An entry that was dropped for the eviction stamp is still passed on.
             case .evicted: (outcome, hasDropped) = (.merged, true)
             case .refusedEntries, .clockTooFarAhead, .unreachable, .tooOld:
@@ -129,7 +134,9 @@ struct ReplicationReceiver: ~Copyable {
             let isKept = replica.store.metadata(forKey: key, in: slot) != nil
             guard isKept || now.wall < metadata.version.timestamp.wall + relayLimit else { return }
             let isNew = held.map { $0 < metadata.version } ?? true
-            guard isPatch || isKept && stored.count > CollectionExtent.briefByteCount
+            let isReference = metadata.isCollection && CollectionExtent.isReference(stored)
+            guard isKept || !isReference else { return }
+            guard isPatch || isReference || isKept && stored.count > CollectionExtent.briefByteCount
             else { return relayed += relay.passOn(key, metadata, stored, isNew: isNew) }
             // The owners usually have a large entry already, so they get only its version or its delta, and ask for the rest if
             // they lack it.
@@ -174,8 +181,11 @@ struct ReplicationReceiver: ~Copyable {
                 receivedAt: now.instant)
             return awaited.add(batch, at: now.instant)
         }
-        let mayWait = remarks.allowsDelay && answer == BatchAnswer(receipt: .merged)
-        let delay = DelayedAcknowledgements.delay(forSenderWith: rpc.links.capabilities(of: message.link))
+        let mayWait = isFetching || remarks.allowsDelay && answer == BatchAnswer(receipt: .merged)
+        let delay =
+            isFetching
+            ? CollectionTransfers.answerDelay
+            : DelayedAcknowledgements.delay(forSenderWith: rpc.links.capabilities(of: message.link))
         self.answer(
             message.header.request, on: message.link, with: answer,
             by: mayWait ? now.instant + delay : nil, over: &rpc, at: now)

@@ -14,7 +14,8 @@ import GridWire
 /// respondents know of, and gets a later version. A `Poll` is the state of one such query.
 ///
 /// For a large entry the respondents send only the version. The request then *fetches* the entry from one of them in a second
-/// query, and starts again. Other requests for the key wait meanwhile; otherwise every respondent would send the entry for each.
+/// query, and starts again. Other requests for the key wait meanwhile; otherwise every respondent would send the entry for each. A
+/// large collection comes through ``CollectionTransfers``, for which requests wait as for a key lock, however long it takes.
 struct ReplicaQuery: ~Copyable {
     typealias Key = GenerationalTable<Poll>.Key
 
@@ -41,7 +42,7 @@ struct ReplicaQuery: ~Copyable {
         var expectedKeys: [[UInt8]] = []
         /// Whether the query has ignored an outdated value, which its holder would still hand to a reader.
         var hasVetoedCopy = false
-        /// Whether the query has ended early, because a former primary still has a lock on one of the keys.
+        /// Whether the query has ended early, because a former primary still has a lock on one of the keys, or one is being transferred.
         var isKeyLocked = false
     }
 
@@ -67,6 +68,8 @@ struct ReplicaQuery: ~Copyable {
 
     /// How soon this node tries again to ask a respondent whose connection had no room.
     private static let pause = Duration.milliseconds(1)
+    /// For how many write timeouts an entry node waits for its copy of a large collection.
+    private static let timeoutsOfTransfer = 128
 
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
@@ -101,6 +104,9 @@ struct ReplicaQuery: ~Copyable {
                 postponed.add(.fetchCopies(forwarded, answer, from: source), at: now.instant + Self.pause)
                 return nil
             }
+        }
+        if replica.transfers.isAwaited(anyOf: forwarded.operation.keys), !forwarded.operation.isBlind {
+            return awaitTransfer(forwarded, because: reason, under: ownership, source: source, at: now)
         }
         if !fetches.isEmpty, now.instant < forwarded.endsAt, isFetching(anyOf: forwarded.operation.keys) {
             var step = ForwardingStep.route(forwarded)
@@ -223,6 +229,24 @@ struct ReplicaQuery: ~Copyable {
     }
 
     // MARK: Asking
+
+    private mutating func awaitTransfer(
+        _ forwarded: ForwardedRequest, because reason: Reason, under ownership: Ownership, source: NodeID?,
+        at now: Moment
+    ) -> ForwardingStep? {
+        guard case .copying(let answer) = reason else {
+            return .decide(
+                forwarded, under: ownership, after: Findings(ownership: ownership, isKeyLocked: true))
+        }
+        guard !readsBack(answer, of: forwarded.operation), let source else {
+            return .answer(forwarded, .decided(answer))
+        }
+        var forwarded = forwarded
+        forwarded.renewTimeout(upTo: configuration.writeTimeout * Self.timeoutsOfTransfer, at: now.instant)
+        guard now.instant < forwarded.endsAt else { return .answer(forwarded, .timedOut(silent: [source])) }
+        postponed.add(.fetchCopies(forwarded, answer, from: source), at: now.instant + Self.pause * 4)
+        return nil
+    }
 
     private mutating func isFetching(anyOf keys: [[UInt8]]) -> Bool {
         fetches.removeAll { [polls] in !polls.contains($0) }
@@ -405,6 +429,11 @@ struct ReplicaQuery: ~Copyable {
         } catch {
             return .answer(forwarded, .decided(.failed(error)))
         }
+        if !isCurrent, replica.transfers.isAwaited(anyOf: forwarded.operation.keys) {
+            let source = ownership.nodes(poll.queryResults.compactMap(\.newest?.node)).first
+            return awaitTransfer(
+                forwarded, because: poll.reason, under: replica.ownership, source: source, at: now)
+        }
         if let source = holderOfWithheld(in: poll) {
             return begin(
                 forwarded, because: poll.reason, under: replica.ownership, source: source, isFetch: true,
@@ -544,7 +573,12 @@ struct ReplicaQuery: ~Copyable {
             let receipt = replica.merge(
                 key: queryRequest.key.span, metadata: entry.metadata, stored: entry.bytes.span,
                 despiteEvictionsUpTo: .maximum, at: wall)
-            // A collection has changed, here or at the respondent, during the query.
+            if receipt == .lacksBase, entry.isReference, let node = queryResults.newest?.node {
+                let source = poll.round.ownership.table.members[Int(node)].id
+                replica.transfers.add(
+                    .init(key: queryRequest.key, source: source, excluded: poll.stamp, isAwaited: true))
+            }
+            // Otherwise a collection has changed, here or at the respondent, during the query.
             if receipt == .lacksBase || entry.isOutline { return false }
             if receipt == .merged, queryRequest.known == nil, poll.reason.heedsVetoes {
                 repair(entry, ofKey: queryRequest.key, queryResults, after: poll, into: &effects)
@@ -584,7 +618,7 @@ struct ReplicaQuery: ~Copyable {
     )
         throws(OperationFailure) -> Bool
     {
-        guard forwarded.operation.mayBorrow else { throw .outOfMemory }
+        guard forwarded.operation.mayBorrow, !entry.isReference else { throw .outOfMemory }
         forwarded.borrowed.append((key, entry.metadata.version))
         do throws(StoreError) {
             let outcome = try replica.store.merge(

@@ -206,6 +206,10 @@ package enum DataKind {
     /// It has, in 64 bits each, the fingerprint of the sender's placement and a stamp up to which the sender has every write. The
     /// marks, the entries and an empty set of slots follow, as in ``replicate``.
     package static let hotEntries: UInt8 = 106
+    /// A request for the next part of a large collection: its key as bytes, and a ``GridStore/CollectionPart/Cursor``.
+    package static let collectionPart: UInt8 = 108
+    /// The answer to that: a ``GridStore/CollectionPart``, or nothing if the key holds no large collection any more.
+    package static let collectionPartAnswer: UInt8 = 109
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
@@ -216,7 +220,7 @@ package enum DataKind {
             && kind != keyInvalidations && kind != replicateIndirectly && kind != trace
             || kind == recallAnswer
             || kind == drainAnswer || kind == sharedPollAnswer || kind == readPostponed
-            || kind == messageReceipt || kind == slotClaimAnswer
+            || kind == messageReceipt || kind == slotClaimAnswer || kind == collectionPartAnswer
     }
 }
 

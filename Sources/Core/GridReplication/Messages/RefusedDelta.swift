@@ -16,7 +16,9 @@ package struct RefusedDelta: Hashable, Sendable {
 
     /// What to send in place of `refused`: the changes since the receiver's version if that is merely behind, or `nil` for the whole entry.
     package func catchUp(after refused: PriorVersion?) -> PriorVersion? {
-        guard let refused, let held, held < refused.version else { return nil }
+        // A whole entry is refused only if it is a large collection, which the receiver may have fetched since.
+        guard let refused else { return held.map { PriorVersion($0, isOfCollection: true) } }
+        guard let held, held < refused.version else { return nil }
         return PriorVersion(held, isOfCollection: refused.isOfCollection)
     }
 }

@@ -36,6 +36,8 @@ struct BatchComposer {
     private(set) var content = BatchContent()
     /// The slot that did not fit as a whole.
     private(set) var scan: OutboxItem?
+    /// Whether an entry of a slot is only a reference to a large collection.
+    private(set) var hasReference = false
     /// The slots that were sent completely.
     private(set) var finishedSlots = SlotSet()
     /// The stamp of the oldest change; what is sent again, or of whole slots, does not count.
@@ -238,6 +240,7 @@ struct BatchComposer {
                 write(key, metadata, stored)
                 entryCount += 1
                 content.slotEntryCount += 1
+                if metadata.isCollection, CollectionExtent.isReference(stored) { hasReference = true }
                 byteLimit -= BatchContent.entryOverheadByteCount
                 guard isHot else { return }
                 content.remarks.hotKeys.append([UInt8](copying: key))

@@ -343,7 +343,7 @@ package final class Outbox: Sendable {
             content.remarks.allowsDelay = state.takeDelay() && allowsDelay && composer.hasFewChanges
             state.composed(
                 batch, oldestChange: composer.oldestChange, isDelayed: content.remarks.allowsDelay,
-                rest: composer.scan)
+                hasReference: composer.hasReference, rest: composer.scan)
             state.lostChange = max(state.lostChange, composer.evictedChange)
             guard !composer.shortSlots.isEmpty else { return }
             state.missed.insert(composer.shortSlots.subtracting(state.missed.slots), since: .zero)

@@ -28,6 +28,8 @@ struct OutboxState: Sendable {
         var oldestChange: HybridTimestamp?
         /// Whether the owner may delay its acknowledgement, and has not been prompted.
         var isDelayed = false
+        /// Whether it refers to a large collection, for which the owner will probably refuse it.
+        var hasReference = false
 
         var hasSlots: Bool {
             items.contains { item in
@@ -117,7 +119,7 @@ struct OutboxState: Sendable {
     }
 
     var isHandingOff: Bool {
-        !slots[.handoff].isEmpty || slotCountToSend > 0
+        !slots[.handoff].isEmpty || slotCountToSend > 0 || flights.contains(where: \.hasReference)
             || laterHandoffsAt != nil && !slots[.laterHandoff].isEmpty
     }
 
@@ -429,7 +431,8 @@ struct OutboxState: Sendable {
             return .carried(key: key, entry.slot, entry.form, isRepetition: entry.isRepetition)
         }
         if slots.hasGaps { return .gaps(slots.takeGaps()) }
-        guard includingSlots else { return nil }
+        // A later batch could tell the owner that a slot is complete whose collection it has yet to fetch.
+        guard includingSlots, !flights.contains(where: \.hasReference) else { return nil }
         if isScanning, let item = scan {
             scan = nil
             return item
@@ -524,12 +527,14 @@ struct OutboxState: Sendable {
 
     /// Notes that a batch is complete; if it had room for only a part of a slot, the next batch continues at `rest`.
     mutating func composed(
-        _ batch: UInt64, oldestChange: HybridTimestamp?, isDelayed: Bool, rest: OutboxItem?
+        _ batch: UInt64, oldestChange: HybridTimestamp?, isDelayed: Bool, hasReference: Bool,
+        rest: OutboxItem?
     ) {
         // A placement change may have moved the carried entries to other outboxes meanwhile, and removed this flight.
         guard let last = flights.indices.last, flights[last].batch == batch else { return }
         // A delayed acknowledgement must not count as replication lag.
         (flights[last].oldestChange, flights[last].isDelayed) = (isDelayed ? nil : oldestChange, isDelayed)
+        flights[last].hasReference = hasReference
         guard let rest else { return }
         precondition(scan == nil, "two slots are sent in part at once")
         scan = rest

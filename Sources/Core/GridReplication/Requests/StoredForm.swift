@@ -29,6 +29,9 @@ package struct StoredForm: Hashable, Sendable {
     /// Whether it stands for a large collection, and has none of its elements.
     package var isOutline: Bool { metadata.isCollection && bytes.isEmpty }
 
+    /// Whether it stands for a collection that has to be fetched in parts.
+    package var isReference: Bool { metadata.isCollection && CollectionExtent.isReference(bytes.span) }
+
     package var label: EntryLabel? { metadata.isLabelled ? EntryLabel(beginning: bytes.span) : nil }
 
     /// When the entry is of no more use: at its expiry, unless its label keeps it.

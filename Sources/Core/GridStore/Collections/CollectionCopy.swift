@@ -31,7 +31,8 @@ package struct CollectionCopy: Sendable {
 
     /// Carries out an operation; its effects (see ``CollectionEditor``) are `nil` if nothing has changed, and empty unless it `notesEffects`.
     package mutating func carryOut(
-        _ operand: [UInt8], limit: Int, mayDiverge: Bool = false, notesEffects: Bool = false
+        _ operand: [UInt8], limit: Int, resultLimit: Int? = nil, mayDiverge: Bool = false,
+        notesEffects: Bool = false
     ) -> (
         result: CollectionResult, effects: [UInt8]?
     ) {
@@ -42,7 +43,11 @@ package struct CollectionCopy: Sendable {
         func run(on body: consuming CollectionBody) -> CollectionResult {
             var editor = CollectionEditor(body, stamp: 1, notesEffects: notesEffects)
             let result = ByteView.lend(operand.span) { operand in
-                guard let run = OperationRun(operand, limit: limit, mayDiverge: mayDiverge, at: now) else {
+                guard
+                    let run = OperationRun(
+                        operand, limit: limit, resultLimit: resultLimit ?? limit, mayDiverge: mayDiverge,
+                        at: now)
+                else {
                     return CollectionResult(.unknownOperation)
                 }
                 return run.head.kind == kind ? run.carryOut(with: &editor) : CollectionResult(.wrongKind)

@@ -1,3 +1,4 @@
+private import GridCollections
 package import GridDeterminism
 package import GridIdentity
 package import GridVersioning
@@ -11,6 +12,17 @@ package struct CollectionEntries {
 
     /// Sets whether this node has peers; if so, large strings and collections keep journals of their changes for replication.
     package func note(hasPeers: Bool) { store.shared.collections.note(hasPeers: hasPeers) }
+
+    /// Sets whether all members can fetch a collection in parts; until then none grows beyond the size of one message.
+    package func note(areTransferredInParts: Bool) {
+        store.shared.collections.areTransferredInParts = areTransferredInParts
+    }
+
+    func limits(ofKey key: Span<UInt8>) -> CollectionLimits {
+        store.shard(of: KeySlot(of: key)).withLock {
+            CollectionLimits(ofKey: key, $0.table.settings, $0.table.shared.keySpaces)
+        }
+    }
 
     /// Whether another copy may have elements that this one lacks, so that removing an absent element leaves a removal record.
     package var mayDiverge: Bool { store.shared.collections.mayDiverge }
@@ -91,10 +103,74 @@ package struct CollectionEntries {
         return capacity.flatMap { $0 > 0 ? $0 * 3 / 4 : nil }
     }
 
+    /// A copy of the entry of `key`, with a collection in its flat form, which had about `byteCount` bytes a moment ago.
+    func copy(ofKey key: Span<UInt8>, byteCount: Int) -> (EntryMetadata, [UInt8])? {
+        let fingerprint = store.fingerprint(of: key)
+        // Touches the memory beforehand, because its page faults take ten times as long as the copying.
+        var (bytes, metadata) = (
+            [UInt8](repeating: 1, count: byteCount + byteCount / 16), EntryMetadata?.none
+        )
+        bytes.removeAll(keepingCapacity: true)
+        store.shard(of: fingerprint.slot).withLock { _ in
+            guard let entry = store.heldEntry(key, fingerprint) else { return }
+            if entry.withCollection({ $0.appendFlatForm(to: &bytes) }) != nil {
+                return metadata = entry.metadata
+            }
+            entry.visitPortableForm(store.settings.dictionary, store.shared.tags, extent: .flat) {
+                metadata = $0
+                bytes.append(copying: $1)
+            }
+        }
+        return metadata.map { ($0, bytes) }
+    }
+
     /// Merges a collection of another owner.
     func merge(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
         despiteEvictionsUpTo excluded: HybridTimestamp, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        guard stored.count > store.shared.collections.wholeByteLimit(store.settings, forPeers: false),
+            !CollectionExtent.isPatch(stored)
+        else {
+            return try merge(stored, or: nil, metadata, forKey: key, in: slot, despite: excluded, at: now)
+        }
+        // A large flat form is built without the lock, and only if a reference to it would not do.
+        let reference = CollectionForm.reference(toByteCount: stored.count)
+        let outcome = try merge(
+            reference.span, forKey: key, in: slot, metadata: metadata, despiteEvictionsUpTo: excluded, at: now
+        )
+        guard outcome == .lacksBase else { return outcome }
+        let assembly = try CollectionAssembly(ofKey: key, metadata, records: stored, in: store, at: now)
+        while assembly.compare(withCopyOf: key) {}
+        return try merge(assembly, forKey: key, despiteEvictionsUpTo: excluded, at: now)
+    }
+
+    /// Merges a complete assembly, which is of no use afterwards.
+    package func merge(
+        _ assembly: CollectionAssembly, forKey key: Span<UInt8>,
+        despiteEvictionsUpTo excluded: HybridTimestamp,
+        at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        guard !store.isFlushed(assembly.metadata.version, ofKey: key) else { return .superseded }
+        defer { withExtendedLifetime(assembly) {} }
+        return try merge(
+            Span(), or: (assembly.place, assembly.inclusion), assembly.metadata, forKey: key,
+            in: KeySlot(of: key), despite: excluded, at: now)
+    }
+
+    /// Gives up a collection that cannot be assembled: it counts as evicted, and so does an older copy.
+    package func refuse(_ version: Version, ofKey key: Span<UInt8>) {
+        let fingerprint = store.fingerprint(of: key)
+        store.shard(of: fingerprint.slot).withLock { shard in
+            shard.table.noteRefusal(of: version, slotIndex: fingerprint.slotIndex)
+            shard.evict(key, fingerprint, olderThan: version)
+        }
+    }
+
+    private func merge(
+        _ stored: Span<UInt8>, or assembled: (GrowableEntry, CollectionInclusion?)?,
+        _ metadata: EntryMetadata, forKey key: Span<UInt8>, in slot: KeySlot,
+        despite excluded: HybridTimestamp, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let fingerprint = store.settings.fingerprint(of: key, in: slot)
         defer { store.trim(afterWriting: key, at: now) }
@@ -104,7 +180,10 @@ package struct CollectionEntries {
             }
             return try shard.withCollection(key, fingerprint, stored, at: now) {
                 (held, bytes, shard) throws(StoreError) in
-                try held.merge(bytes, metadata, in: &shard)
+                guard let (place, inclusion) = assembled else {
+                    return try held.merge(bytes, metadata, in: &shard)
+                }
+                return try held.merge(place.open(), metadata, at: place, after: inclusion, in: &shard)
             }
         }
     }
@@ -112,7 +191,10 @@ package struct CollectionEntries {
 
 /// How much of a large collection the caller wants.
 package enum CollectionExtent: Hashable, Sendable {
+    /// The flat form, or a reference if the collection is too large to be merged at once.
     case whole
+    /// The flat form, whatever its size.
+    case flat
     /// No elements.
     case outline
     /// Like `outline`, for a client: a hash whose fields have all expired by then is an expired entry without bytes, which no owner merges.
@@ -129,12 +211,30 @@ package enum CollectionExtent: Hashable, Sendable {
     package static func isPatch(_ stored: Span<UInt8>) -> Bool {
         !stored.isEmpty && stored[0] == CollectionForm.patch.rawValue
     }
+
+    /// Whether these bytes only stand for a collection, which has to be fetched in ``CollectionPart``s.
+    package static func isReference(_ stored: Span<UInt8>) -> Bool {
+        ByteView.lend(stored) { CollectionForm.referencedByteCount(in: $0) != nil }
+    }
 }
 
 /// The settings for collections that all shards of a store share.
 final class CollectionPolicy: Sendable {
     private let journals = Atomic(false)
     private let hasHadPeers = Atomic(false)
+    private let parts = Atomic(true)
+
+    var areTransferredInParts: Bool {
+        get { parts.load(ordering: .relaxed) }
+        set { parts.store(newValue, ordering: .relaxed) }
+    }
+
+    /// The most bytes of records that are merged at once, or that are sent in one message.
+    func wholeByteLimit(_ settings: ShardSettings, forPeers: Bool = true) -> Int {
+        let message = settings.maximumValueByteCount - 64
+        return !CollectionLimits.allowsParts(messageByteCount: message)
+            ? .max : forPeers && !areTransferredInParts ? message : min(message / 8, 1 << 20)
+    }
 
     var keepsJournals: Bool { journals.load(ordering: .relaxed) }
 
@@ -204,27 +304,33 @@ extension Shard {
 extension Entry {
     /// Calls `body` with a collection in the form that is sent to peers; its shard must be locked.
     @inline(never)
-    func visitCollection<Result>(_ extent: CollectionExtent, _ body: (Span<UInt8>) -> Result) -> Result {
+    func visitCollection<Result>(
+        _ extent: CollectionExtent, wholeByteLimit: Int = .max, _ body: (Span<UInt8>) -> Result
+    ) -> Result {
         // Safe because the lock keeps the bytes in place.
         let stored = unsafe storedBytes
         guard unsafe stored[0] == CollectionForm.paged.rawValue else { return body(unsafe stored.span) }
-        let bytes = withCollection { $0.sentForm(extent, of: version) } ?? []
+        let bytes = withCollection { $0.sentForm(extent, of: version, wholeByteLimit: wholeByteLimit) } ?? []
         return body(bytes.span)
     }
 }
 
 extension CollectionBody {
-    /// A patch up to `version`, the flat form, or nothing, as `extent` asks.
-    fileprivate func sentForm(_ extent: CollectionExtent, of version: Version) -> [UInt8] {
+    /// A patch up to `version`, the flat form, a reference or nothing, as `extent` asks.
+    fileprivate func sentForm(_ extent: CollectionExtent, of version: Version, wholeByteLimit: Int) -> [UInt8]
+    {
         var patch: [UInt8]?
         switch extent {
         case .changes(let base), .brief(let base?): patch = self.patch(from: base, to: version)
         case .whole, .brief(nil): break
+        case .flat: return flatForm
         case .outline, .visible: return []
         }
         if case .brief = extent, patch?.count ?? header.elements.byteCount > CollectionExtent.briefByteCount {
             return []
         }
-        return patch ?? flatForm
+        if let patch { return patch }
+        return header.elements.byteCount > wholeByteLimit
+            ? CollectionForm.reference(toByteCount: header.elements.byteCount) : flatForm
     }
 }

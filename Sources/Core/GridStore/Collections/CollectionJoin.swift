@@ -53,23 +53,39 @@ struct CollectionJoin {
         settleExpiry(of: &body, offered: InheritedExpiry())
     }
 
-    mutating func merge(_ other: borrowing CollectionBody, into body: inout CollectionBody) {
+    /// Merges the older collection; it `isIncluded` if a ``CollectionInclusion`` has shown that its elements change nothing.
+    mutating func merge(_ other: borrowing CollectionBody, into body: inout CollectionBody, isIncluded: Bool)
+    {
+        if !isIncluded { mergeElements(of: other, into: &body) }
+        if other.floor > body.floor { (body.header.floor, hasChanged) = (other.floor, true) }
+        settleExpiry(of: &body, offered: InheritedExpiry(of: older, other.header.inheritedExpiry))
+    }
+
+    /// Whether a record of the older collection replaces `own`, other than by the sweep's removal of a field that has expired.
+    func isAffected(_ own: CollectionBody.Element?, by element: CollectionBody.Element, floor: UInt64) -> Bool
+    {
+        Self.isReplaced(own, by: element, floor: floor)
+            && (own?.stamp != element.stamp || element.value != nil || own?.value(at: time) != nil)
+    }
+
+    private static func isReplaced(
+        _ own: CollectionBody.Element?, by element: CollectionBody.Element, floor: UInt64
+    ) -> Bool {
+        own.map { isEarlier($0, than: element) } ?? (element.stamp > floor)
+    }
+
+    private mutating func mergeElements(of other: borrowing CollectionBody, into body: inout CollectionBody) {
         let (floor, otherFloor) = (body.floor, other.floor)
         if other.header.hasExpiries { body.allowExpiries() }
         if otherFloor > 0 { drop(from: &body) { $1.stamp <= otherFloor && other[$0] == nil } }
-        if otherFloor > floor { hasChanged = true }
         other.forEachMember { member, element in
             body.update(member) { own in
-                guard own.map({ Self.isEarlier($0, than: element) }) ?? (element.stamp > floor) else {
-                    return nil
-                }
+                guard Self.isReplaced(own, by: element, floor: floor) else { return nil }
                 if own?.value(at: time) != nil || element.value(at: time) != nil { showsOther = true }
                 hasChanged = true
                 return element
             }
         }
-        body.header.floor = max(floor, otherFloor)
-        settleExpiry(of: &body, offered: InheritedExpiry(of: older, other.header.inheritedExpiry))
     }
 
     private mutating func drop(

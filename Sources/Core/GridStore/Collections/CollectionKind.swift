@@ -5,7 +5,7 @@ package enum CollectionKind: UInt8, Hashable, Sendable, CaseIterable {
     case sortedSet = 3
     case list = 4
 
-    /// How many elements a collection may have.
+    /// How many elements a reply or an imported collection may have.
     package static var maximumElementCount: Int { 1_000_000 }
 
     /// What Redis calls it.

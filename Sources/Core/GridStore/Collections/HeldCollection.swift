@@ -52,14 +52,23 @@ struct HeldCollection: ~Copyable {
             body(for: head, stamp: stamp, hasEnded: hasEnded, in: &shard), stamp: stamp, notesEffects: false)
         let isInPlace = editor.body.memory.isBorrowed
         let time = _slowPath(editor.body.header.hasExpiries) ? shard.table.fieldClock.time(at: now) : now
+        let limits = limits(in: shard)
+        let limit = limits.byteCount(
+            isTransferredInParts: shard.table.shared.collections.areTransferredInParts)
         let run = OperationRun(
-            head, of: operand, limit: limit(in: shard), mayDiverge: mayDiverge, at: time.milliseconds)
+            head, of: operand, limit: limit, resultLimit: min(limit, limits.messageByteCount),
+            mayDiverge: mayDiverge, at: time.milliseconds)
+        if hasJournal, _slowPath(editor.body.memory.isGrowable), !run.head.isRead {
+            editor.body.enlargeJournal(upTo: limits.journalByteCount)
+        }
         if hasJournal, editor.body.header.journal.capacity > 0, !run.head.isRead { editor.effects = [] }
         let result = run.carryOut(with: &editor)
         guard let version, editor.hasChanged || run.head.code == .apply && result.status == .done else {
             location?.entry.noteUse()
-            // A trial is rolled back, but may have moved records, so the header has to be saved.
-            if isInPlace, run.head.isTrial, let held = location?.entry.metadata {
+            // A trial is rolled back, but may have moved records, so the header has to be saved; so has that of a larger journal.
+            if isInPlace, run.head.isTrial || editor.body.memory.isGrowable && !run.head.isRead,
+                let held = location?.entry.metadata
+            {
                 try store(editor.body, held.version, held.expiry, in: &shard)
             }
             return CollectionReport(result: result)
@@ -142,7 +151,9 @@ struct HeldCollection: ~Copyable {
     private func prune(_ body: inout CollectionBody, in shard: inout Shard) {
         body.forgetRemovalsIfDue(
             upTo: shard.table.shared.horizon.forgottenRemovalStamp(in: fingerprint.slot, at: now))
-        if body.header.removalCount > 0, body.byteCount > limit(in: shard) { body.forgetRemovals(upTo: .max) }
+        if body.header.removalCount > 0, body.byteCount > limits(in: shard).byteCount() {
+            body.forgetRemovals(upTo: .max)
+        }
     }
 
     /// Drops the removal records up to a packed timestamp and frees their memory; the elements and the version do not change.
@@ -151,6 +162,9 @@ struct HeldCollection: ~Copyable {
         let (metadata, count) = (location.entry.metadata, body.header.removalCount)
         body.forgetRemovals(upTo: stamp)
         guard body.header.removalCount < count else { return shard.table.note(body.chores, at: location) }
+        if body.memory.isGrowable, storeInPlace(&body, metadata.version, metadata.expiry, in: &shard) {
+            return
+        }
         try storeAnew(body, metadata.version, metadata.expiry, in: &shard)
     }
 
@@ -165,7 +179,7 @@ struct HeldCollection: ~Copyable {
 
     // MARK: Merging
 
-    /// Merges a collection of another owner, in its flat form or as a patch.
+    /// Merges a collection of another owner, in its flat form, as a patch or as a reference.
     consuming func merge(_ bytes: ByteView, _ metadata: EntryMetadata, in shard: inout Shard)
         throws(StoreError)
         -> MergeOutcome
@@ -180,28 +194,74 @@ struct HeldCollection: ~Copyable {
             if isPatch, kind.mergesElements { return .lacksBase }
         }
         if isPatch { return try apply(bytes.dropping(1), metadata, in: &shard) }
-        guard var body = CollectionBody(kind, flat: bytes), body.count > 0 || kind.mergesElements else {
+        if let byteCount = CollectionForm.referencedByteCount(in: bytes) {
+            return try merge(referenceOf: byteCount, metadata, in: &shard)
+        }
+        guard let body = CollectionBody(kind, flat: bytes) else {
             throw .corruptCompression(claimedByteCount: bytes.count)
         }
-        guard let held else {
-            guard
-                metadata.isLive(at: now) || !shard.table.shared.horizon.isPastGrace(metadata.version, at: now)
-            else {
-                return .superseded
-            }
-            try store(body, metadata.version, metadata.expiry, in: &shard)
+        return try merge(body, metadata, in: &shard)
+    }
+
+    /// Tells whether the elements of a collection are needed, unless so many bytes of them are too many for this store.
+    private consuming func merge(referenceOf byteCount: Int, _ metadata: EntryMetadata, in shard: inout Shard)
+        throws(StoreError) -> MergeOutcome
+    {
+        if let entry = location?.entry, entry.version > metadata.version {
+            guard CollectionJoin(newer: entry.metadata, older: metadata).needsOlderElements,
+                !entry.isExpired(at: now)
+            else { return try absorb(metadata, nil, in: &shard) }
+        }
+        let limit = limits(in: shard).mergedByteCount
+        guard byteCount > limit else { return isOfUse(metadata, in: shard) ? .lacksBase : .superseded }
+        shard.table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
+        throw .valueTooLarge(byteCount: byteCount, maximumByteCount: limit)
+    }
+
+    /// A state past its grace period supersedes nothing.
+    private func isOfUse(_ metadata: EntryMetadata, in shard: borrowing Shard) -> Bool {
+        location != nil || metadata.isLive(at: now)
+            || !shard.table.shared.horizon.isPastGrace(metadata.version, at: now)
+    }
+
+    /// Merges a whole collection of another owner; if it lies in a `place` of its own, it may stay there.
+    consuming func merge(
+        _ body: consuming CollectionBody, _ metadata: EntryMetadata, at place: GrowableEntry? = nil,
+        after inclusion: CollectionInclusion? = nil, in shard: inout Shard
+    ) throws(StoreError) -> MergeOutcome {
+        guard body.count > 0 || body.kind.mergesElements else {
+            throw .corruptCompression(claimedByteCount: body.byteCount)
+        }
+        guard isOfUse(metadata, in: shard) else { return .superseded }
+        guard let held = location?.entry.metadata else {
+            try storeAnew(body, metadata.version, metadata.expiry, at: place, in: &shard)
             return .applied
         }
-        guard held.version < metadata.version else { return try absorb(metadata, body, in: &shard) }
+        guard held.version != metadata.version else { return .alreadyHeld }
+        let isIncluded = inclusion.map { stillHolds($0, besides: metadata.version) } ?? false
+        guard held.version < metadata.version else {
+            return descends(from: metadata.version) == true
+                ? .superseded : try absorb(metadata, body, isIncluded: isIncluded, in: &shard)
+        }
         var join = CollectionJoin(newer: metadata, older: held)
         if join.needsOlderElements {
-            location?.entry.withCollection { join.merge($0, into: &body) }
+            location?.entry.withCollection { join.merge($0, into: &body, isIncluded: isIncluded) }
         } else {
             join.mergeStamp(into: &body)
         }
         prune(&body, in: &shard)
-        try store(body, join.version, join.expiry, in: &shard)
+        try storeAnew(body, join.version, join.expiry, at: place, in: &shard)
         return join.version == metadata.version ? .applied : .joined
+    }
+
+    /// Whether the inclusion is proven, and this collection is as it was then or, if it is the newer one, has only been written to.
+    private func stillHolds(_ inclusion: CollectionInclusion, besides other: Version) -> Bool {
+        guard inclusion.isProven, let entry = location?.entry else { return false }
+        guard inclusion.heldVersion > other else {
+            return entry.version == inclusion.heldVersion
+                && entry.withCollection { $0.floor } == inclusion.heldFloor
+        }
+        return entry.version == inclusion.heldVersion || descends(from: inclusion.heldVersion) == true
     }
 
     /// Whether the collection descends from the version `earlier`; `nil` if its journal does not reach back that far.
@@ -214,7 +274,10 @@ struct HeldCollection: ~Copyable {
     }
 
     /// Merges a state that is older than the one that is held, with its elements if it has any.
-    consuming func absorb(_ older: EntryMetadata, _ other: consuming CollectionBody?, in shard: inout Shard)
+    consuming func absorb(
+        _ older: EntryMetadata, _ other: consuming CollectionBody?, isIncluded: Bool = false,
+        in shard: inout Shard
+    )
         throws(StoreError) -> MergeOutcome
     {
         guard let entry = location?.entry, !entry.isExpired(at: now), var body = entry.body else {
@@ -223,7 +286,7 @@ struct HeldCollection: ~Copyable {
         let (version, isInPlace) = (entry.version, body.memory.isBorrowed)
         var join = CollectionJoin(newer: entry.metadata, older: older)
         if join.needsOlderElements, let other = consume other {
-            join.merge(other, into: &body)
+            join.merge(other, into: &body, isIncluded: isIncluded)
         } else {
             join.mergeStamp(into: &body)
         }
@@ -240,25 +303,21 @@ struct HeldCollection: ~Copyable {
     {
         guard let entry = location?.entry else { return .lacksBase }
         guard entry.version < metadata.version else { return .superseded }
-        var offset = 0
-        while let change = ChangeJournal.Change(in: changes, at: offset), change.base != entry.version {
-            offset += change.byteCount
+        guard entry.collectionKind == metadata.collectionKind, let body = entry.body else {
+            return .lacksBase
         }
-        guard offset < changes.count, entry.collectionKind == metadata.collectionKind,
-            let body = entry.body
-        else { return .lacksBase }
         var editor = CollectionEditor(body, stamp: 0, notesEffects: false)
-        var version = entry.version
-        while let change = ChangeJournal.Change(in: changes, at: offset), change.base == version {
+        let journalLimit = limits(in: shard).journalByteCount
+        let reached = ChangeJournal.visit(changes, since: entry.version) { change in
             editor.stamp = change.version.timestamp.packed
-            guard editor.apply(change.effects) else { break }
-            note(change.effects, from: version, to: change.version, in: &editor.body)
-            (version, offset) = (change.version, offset + change.byteCount)
+            guard editor.apply(change.effects) else { return false }
+            if _slowPath(editor.body.memory.isGrowable) { editor.body.enlargeJournal(upTo: journalLimit) }
+            note(change.effects, from: change.base, to: change.version, in: &editor.body)
+            return true
         }
+        guard let version = reached else { return .lacksBase }
         // The entry may be partly changed here; `ShardedStore.merge` evicts it when it catches the error.
-        guard version == metadata.version, offset == changes.count else {
-            throw .corruptCompression(claimedByteCount: changes.count)
-        }
+        guard version == metadata.version else { throw .corruptCompression(claimedByteCount: changes.count) }
         concludeWrite(to: &editor.body, in: &shard)
         try store(editor.body, version, metadata.expiry, in: &shard)
         return .applied
@@ -266,15 +325,11 @@ struct HeldCollection: ~Copyable {
 
     // MARK: Storing
 
-    /// How many bytes of records a collection may have: a quarter of the largest entry is left for its tables.
     @inline(__always)
-    private func limit(in shard: borrowing Shard) -> Int {
-        let spaceLimit = key.withSpan { [spaces = shard.table.shared.keySpaces] in
-            spaces.maximumValueByteCount(forKey: $0)
+    private func limits(in shard: borrowing Shard) -> CollectionLimits {
+        key.withSpan { [settings = shard.table.settings, spaces = shard.table.shared.keySpaces] in
+            CollectionLimits(ofKey: $0, settings, spaces)
         }
-        return min(
-            shard.table.settings.maximumValueByteCount - 64,
-            min(shard.table.settings.maximumEntryByteCount, spaceLimit) / 4 * 3)
     }
 
     /// Makes `body` the entry of the key; without room for it the key holds nothing afterwards.
@@ -295,6 +350,9 @@ struct HeldCollection: ~Copyable {
         guard let location, location.entry.isTombstone == (body.count == 0),
             body.saveInPlace(hasJournal: hasJournal)
         else { return false }
+        if _slowPath(body.memory.capacity > location.entry.storedByteCount) {
+            shard.table.extend(location, to: body.memory.capacity)
+        }
         shard.table.restamp(location, version: version, expiry: body.count > 0 ? expiry : nil)
         if body.hasManyRemovals || body.header.hasExpiries { shard.table.note(body.chores, at: location) }
         return true
@@ -302,20 +360,28 @@ struct HeldCollection: ~Copyable {
 
     @inline(never)
     private consuming func storeAnew(
-        _ body: consuming CollectionBody, _ version: Version, _ expiry: WallTime?, in shard: inout Shard
+        _ body: consuming CollectionBody, _ version: Version, _ expiry: WallTime?,
+        at place: GrowableEntry? = nil, in shard: inout Shard
     ) throws(StoreError) {
-        let kind = body.kind
+        let (kind, limits) = (body.kind, limits(in: shard))
         let metadata =
             body.count > 0
             ? EntryMetadata(version: version, expiry: expiry, encoding: .collection(kind))
             : .tombstone(version: version, emptying: kind.mergesElements ? kind : nil)
-        let (limit, spare) = (limit(in: shard), shard.table.settings.maximumEntryByteCount)
+        if body.count == 0, body.byteCount > limits.growableByteCount { body.forgetRemovals(upTo: .max) }
         // Only a merge can exceed the limit. A collection that is too large to be replicated must not be kept.
-        var failure: StoreError? = .valueTooLarge(byteCount: body.byteCount, maximumByteCount: limit)
-        if body.header.elements.byteCount <= shard.table.settings.maximumValueByteCount - 64 {
-            let stored = StoredCollection(body, hasJournal: hasJournal, limit: spare - spare / 8)
+        var failure: StoreError? = .valueTooLarge(
+            byteCount: body.byteCount, maximumByteCount: limits.byteCount())
+        if body.header.elements.byteCount <= limits.mergedByteCount {
+            let stored = key.withSpan { [pool = shard.table.pool] in
+                body.byteCount > limits.growableByteCount
+                    ? body.makeGrowable(at: place, forKey: $0, limits, in: pool) : nil
+            }
+            let spare = shard.table.settings.maximumEntryByteCount
+            let collection = StoredCollection(
+                body, at: stored, hasJournal: hasJournal, limit: spare - spare / 8)
             location?.entry.abandonCollection()
-            failure = key.withSpan { shard.put(stored, metadata, forKey: $0, fingerprint, at: now) }
+            failure = key.withSpan { shard.put(collection, metadata, forKey: $0, fingerprint, at: now) }
         }
         guard let failure else { return }
         key.withSpan { shard.evict($0, fingerprint, olderThan: version.following(version)) }
@@ -332,9 +398,9 @@ extension Entry {
         return read(body)
     }
 
-    /// The collection where it lies in the entry; only a ``HeldCollection`` may keep it while it changes the shard.
+    /// The collection where it lies in the entry; only a ``HeldCollection`` may keep it while the shard changes.
     @inline(__always)
-    fileprivate var body: CollectionBody? {
+    var body: CollectionBody? {
         guard let kind = collectionKind, unsafe collectionBytes[0] != CollectionForm.abandoned.rawValue else {
             return nil
         }

@@ -11,7 +11,7 @@ import Synchronization
 ///          8      8   expiry in milliseconds (upper 48 bits, all ones: never), key length (lower 16)
 ///         16      4   origin
 ///         20      4   stored value length
-///         24      1   flags: tombstone, compressed, labelled, void (label but no value); the collection kind in the upper three bits
+///         24      1   flags: growable, tombstone, compressed, labelled, void (label but no value); the collection kind in the upper three bits
 ///         25      1   marks, which change during concurrent reads
 ///         26      2   slot
 ///         28      k   key
@@ -51,6 +51,7 @@ import Synchronization
     /// The count of reprieves with which a hot entry goes on once the CLOCK hand has passed it.
     static var coolingCount: UInt8 { 2 }
 
+    private static let growableFlag: UInt8 = 1
     private static let tombstoneFlag: UInt8 = 2
     private static let compressedFlag: UInt8 = 4
     /// Always set together with `compressedFlag`, whether or not the value after the label is compressed.
@@ -91,6 +92,8 @@ import Synchronization
         @inline(__always) get { Int(unsafe base.loadUnaligned(fromByteOffset: 8, as: UInt16.self)) }
     }
     var isTombstone: Bool { @inline(__always) get { flags & Self.tombstoneFlag != 0 } }
+    /// Whether it lies in the memory of a ``GrowableEntry``.
+    var isGrowable: Bool { @inline(__always) get { flags & Self.growableFlag != 0 } }
     var isCompressed: Bool { @inline(__always) get { flags & Self.compressedFlag != 0 } }
     var isLabelled: Bool { @inline(__always) get { flags & Self.labelledFlag != 0 } }
     var isCollection: Bool { @inline(__always) get { flags >> Self.kindShift != 0 } }
@@ -367,6 +370,20 @@ import Synchronization
             of: UInt16(truncatingIfNeeded: milliseconds), toByteOffset: 10, as: UInt16.self)
         unsafe base.storeBytes(of: UInt32(milliseconds >> 16), toByteOffset: 12, as: UInt32.self)
         unsafe base.storeBytes(of: version.origin.rawValue, toByteOffset: 16, as: UInt32.self)
+    }
+
+    /// Sets the stored length of a ``GrowableEntry``, whose memory must be accessible that far, and has the pool charge for it.
+    func extend(to storedByteCount: Int, in pool: MemoryPool) {
+        unsafe base.storeBytes(of: UInt32(storedByteCount), toByteOffset: 20, as: UInt32.self)
+        unsafe pool.charge(EntryArena.rounded(byteCount), for: base)
+    }
+
+    /// Completes the header of a ``GrowableEntry`` that no reader can see yet.
+    func prepareAdoption(inSlot slotIndex: UInt16, _ metadata: EntryMetadata, marks: Marks) {
+        unsafe base.storeBytes(of: flags | Self.growableFlag, toByteOffset: 24, as: UInt8.self)
+        unsafe base.storeBytes(of: slotIndex, toByteOffset: 26, as: UInt16.self)
+        writeVersion(metadata.version, expiry: metadata.expiry)
+        self.marks = marks
     }
 
     /// Overwrites a raw value from `offset` on, and fills any gap with zeros; the place must be large enough.

@@ -128,7 +128,12 @@ package struct Admission {
             let held = store.heldEntry(key, fingerprint)
             if let held, held.version >= metadata.version { return }
             let isPatch = metadata.isCollection && CollectionExtent.isPatch(stored)
-            let growth = isPatch ? stored.count : growth(of: key, to: stored.count, over: held)
+            let referenced =
+                metadata.isCollection ? ByteView.lend(stored, to: CollectionForm.referencedByteCount) : nil
+            // Pages are two thirds full, and a sorted set has its members twice.
+            let whole =
+                referenced.map { $0 * (metadata.collectionKind == .sortedSet ? 6 : 3) / 2 } ?? stored.count
+            let growth = isPatch ? stored.count : growth(of: key, to: whole, over: held)
             guard growth > 0, !hasRoomForCopy(of: growth, in: KeySpace(of: key)) else { return }
             shard.table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
             throw .outOfMemory

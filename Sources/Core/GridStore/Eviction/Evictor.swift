@@ -422,7 +422,8 @@ struct Evictor {
             counts.expirationCount += 1
             return true
         }
-        guard pressure != .slight, !table.scope.pins(entry),
+        // A growable entry in use is left to the ``MemoryLimit``, because it takes nothing from this shard.
+        guard pressure != .slight, !table.scope.pins(entry), pressure == .gentle || !entry.isGrowable,
             pressure == .extreme || !table.spares(entry, at: now)
         else { return false }
         let marks = entry.marks

@@ -13,9 +13,16 @@ struct TagIndexClass {
     /// The class's share of the memory is one divided by this number.
     let shareDivisor: Int
 
+    /// The class in whose sums an entry counts; growable entries have a sum of their own.
     @inline(__always)
     init?(of entry: Entry) {
-        guard entry.isCollection, let kind = entry.collectionKind, !entry.isTombstone else { return nil }
+        guard entry.isCollection, !entry.isGrowable else { return nil }
+        self.init(ofAnySize: entry)
+    }
+
+    @inline(__always)
+    init?(ofAnySize entry: Entry) {
+        guard let kind = entry.collectionKind, !entry.isTombstone else { return nil }
         number = 2 * (Int(kind.rawValue) - 1) + (entry.expires ? 1 : 0)
         isLikely = kind == .set || kind == .sortedSet
         shareDivisor = (isLikely ? 4 : 16) * (entry.expires ? 2 : 1)
@@ -47,16 +54,20 @@ extension EntryTable {
 
     /// Whether the entry is a tag index whose class is within its share of the shard or, to allow for a large index, of the store.
     func isSparedIndex(_ entry: Entry) -> Bool {
-        guard let indexClass = TagIndexClass(of: entry) else { return false }
+        guard let indexClass = TagIndexClass(ofAnySize: entry) else { return false }
+        let share = settings.equalShareInBytes * settings.shardCount / indexClass.shareDivisor
+        guard !entry.isGrowable else {
+            return pool.growableByteCount + shared.tagIndexes[indexClass] <= share
+        }
         let (byteCount, limit) = (sums.tagIndexByteCounts[indexClass.number], budget.reachableLimitInBytes)
         return byteCount <= limit / indexClass.shareDivisor
             || byteCount <= limit / 4 * 3
-                && shared.tagIndexes[indexClass]
-                    <= settings.equalShareInBytes * settings.shardCount / indexClass.shareDivisor
+                && shared.tagIndexes[indexClass] <= share
     }
 
     /// Whether eviction for a key space's limit spares the entry: sets and sorted sets may take half of that limit.
     func isSparedIndexOfKeySpace(_ entry: Entry) -> Bool {
-        TagIndexClass(of: entry)?.isLikely == true && shared.keySpaces.sparesIndexes(of: entry.keySpace)
+        TagIndexClass(ofAnySize: entry)?.isLikely == true
+            && shared.keySpaces.sparesIndexes(of: entry.keySpace)
     }
 }

@@ -24,6 +24,14 @@ extension EntryArena {
         return takeUniformPlace(ofClass: sizeClass)
     }
 
+    /// Makes an entry a page of the arena; returns `nil` when the budget has no room for the page's record.
+    mutating func adopt(_ entry: GrowableEntry, budget: inout MemoryBudget) -> EntryReference? {
+        let record = PageRecord(
+            placeByteCount: UInt32(Self.rounded(entry.entry.byteCount)), use: .growableEntry, placeCount: 1,
+            occupiedCount: 1, usedCount: 1)
+        return addPage(record, adopting: entry, budget: &budget).map { reference(page: $0, placeIndex: 0) }
+    }
+
     /// Whether ``allocate(byteCount:budget:)`` would find a place without a new page.
     func hasPlace(ofClass sizeClass: Int) -> Bool {
         state(of: sizeClass).freeCount > 0
@@ -83,7 +91,7 @@ extension EntryArena {
         switch pages[number].use {
         case .places, .evacuated: classStates[pages[number].sizeClass].takenCount -= 1
         case .mixed: freeMixedPlace(reference, inPage: number)
-        case .none, .largeEntry: break
+        case .none, .largeEntry, .growableEntry: break
         }
         pages[number].occupiedCount -= 1
         releaseIfEmpty(page: number, budget: &budget)
@@ -118,7 +126,7 @@ extension EntryArena {
     /// No place may be freed until ``endEvacuation(ofPage:)``.
     mutating func beginEvacuation(ofPage number: Int) -> Bool {
         switch pages[number].use {
-        case .none, .largeEntry, .evacuated:
+        case .none, .largeEntry, .growableEntry, .evacuated:
             return false
         case .places:
             let freeCount =
@@ -213,7 +221,7 @@ extension EntryArena {
 
     func byteCount(ofPage page: PageRecord) -> Int {
         switch page.use {
-        case .none: 0
+        case .none, .growableEntry: 0
         case .places, .evacuated: uniformPageByteCount(placeByteCount: Int(page.placeByteCount))
         case .mixed: pageByteCount
         case .largeEntry: Int(page.placeByteCount)
@@ -233,7 +241,9 @@ extension EntryArena {
     }
 
     /// Adds a page with this record; returns its number.
-    mutating func addPage(_ record: PageRecord, budget: inout MemoryBudget) -> Int? {
+    mutating func addPage(
+        _ record: PageRecord, adopting entry: GrowableEntry? = nil, budget: inout MemoryBudget
+    ) -> Int? {
         let size = byteCount(ofPage: record)
         let cost = cost(ofPage: size)
         guard budget.findRoom(for: cost) else { return nil }
@@ -252,7 +262,11 @@ extension EntryArena {
             number = pages.count
             pages.append(PageRecord())
         }
-        directory.entryPages.add(number, byteCount: size)
+        if let entry {
+            directory.entryPages.add(number, adopting: entry)
+        } else {
+            directory.entryPages.add(number, byteCount: size)
+        }
         pages[number] = record
         return number
     }

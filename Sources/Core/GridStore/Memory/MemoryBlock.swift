@@ -1,7 +1,7 @@
 /// A stretch of the memory of a ``MemoryPool``, as a view.
 ///
 ///     offset  bytes
-///          0      8   the size of the block before, zero for the first one of a region
+///          0      8   the size of the block before, zero for the first one of a region; in a mapping of its own, its charge
 ///          8      8   the size of this block, and in its lowest two bits the use
 ///         16          the payload; in a free block, the next and previous block of its free list, 8 bytes each
 ///
@@ -53,6 +53,12 @@
 
     /// The block before this one, if there is one.
     var preceding: MemoryBlock? { self[0] == 0 ? nil : MemoryBlock(at: address - self[0]) }
+
+    /// How many bytes of a mapped block the pool has charged to the store's reserve.
+    var chargedByteCount: Int {
+        get { Int(self[0]) }
+        nonmutating set { self[0] = UInt(newValue) }
+    }
 
     /// Sets the block's size and use, and records the size in the following block's header.
     func set(byteCount: Int, _ use: Use) {

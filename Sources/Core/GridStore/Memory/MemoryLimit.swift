@@ -68,6 +68,10 @@ struct MemoryLimit: ~Copyable, Sendable {
 
     func evictToLimit(at now: WallTime) {
         if reserve.byteCount < 0 { refillReserve(at: now) }
+        if reserve.byteCount < 0, pool.growableByteCount > 0 {
+            var debt = Int.max
+            collectBeyondGuarantees(&debt, at: now)
+        }
         while pool.giveBack() {}
     }
 
@@ -111,9 +115,27 @@ struct MemoryLimit: ~Copyable, Sendable {
             debt -= byteCount
         }
         collect(&debt, at: now) { kept($0.table.guaranteeInBytes, by: &$0) }
-        // Large tables can make the guarantees add up to more than the limit.
-        collect(&debt, at: now) { _ in 0 }
+        collectBeyondGuarantees(&debt, at: now)
         if debt > 0 { reserve.noteUnpaid(debt) }
+    }
+
+    /// Large tables can make the guarantees add up to more than the limit, and growable entries may take half of it.
+    private func collectBeyondGuarantees(_ debt: inout Int, at now: WallTime) {
+        collectGrowable(&debt, leaving: limitInBytes / 2, at: now)
+        collect(&debt, at: now) { _ in 0 }
+        collectGrowable(&debt, leaving: 0, at: now)
+    }
+
+    /// Pays off `debt` with growable entries while they take more than `kept` bytes, beginning with those that are not in use.
+    private func collectGrowable(_ debt: inout Int, leaving kept: Int, at now: WallTime) {
+        for isGentle in [true, false] {
+            for shard in shards {
+                while min(debt, -reserve.byteCount) > 0, pool.growableByteCount > kept,
+                    shard.withLock({ $0.evictGrowableEntry(isGentle: isGentle, at: now) })
+                {}
+            }
+        }
+        debt = min(debt, -reserve.byteCount)
     }
 
     /// Pays off `debt` with the oldest unread entries; it takes a whole step, which serves the next writes too.
@@ -204,6 +226,7 @@ struct MemoryLimit: ~Copyable, Sendable {
     func checkInvariants(mayExceed: Bool = false) {
         let sum =
             reserve.byteCount + asideByteCount.withLock { $0 } + pool.chargedByteCount
+            + pool.growableByteCount
             + shards.sum { $0.table.budget.limitInBytes }
         precondition(
             (mayExceed || reserve.byteCount >= 0) && sum == limitInBytes,

@@ -1,5 +1,6 @@
 private import CGridMemory
 import GridCollections
+private import Synchronization
 
 /// The allocator for a store's pages and large entries.
 ///
@@ -18,11 +19,15 @@ final class MemoryPool: Sendable {
     private let shelves = Locked(MemoryShelves(systemPageByteCount: grid_page_byte_count()))
 
     private let reserve: MemoryReserve
+    private let grown = Atomic(0)
 
     /// Makes a pool that charges `reserve` for the free memory that it cannot return to the system.
     init(charging reserve: MemoryReserve) { self.reserve = reserve }
 
     var chargedByteCount: Int { shelves.withLock { $0.chargedByteCount } }
+
+    /// The bytes of all ``GrowableEntry``s, which the pool charges to the reserve too.
+    var growableByteCount: Int { grown.load(ordering: .relaxed) }
 
     /// Limits the charge from now on, and brings it up to date.
     func limitCharge(to byteCount: Int) {
@@ -60,10 +65,32 @@ final class MemoryPool: Sendable {
         return unsafe block.memory
     }
 
-    /// Frees memory that ``allocate(byteCount:)`` returned.
+    /// Hands out address space for a ``GrowableEntry``, of which only the first `usable` bytes can be accessed so far.
+    func reserve(byteCount: Int, usable: Int) -> UnsafeMutableRawPointer? {
+        let (size, lead) = (
+            MemoryBlock.rounded(MemoryBlock.headerByteCount + byteCount), MemoryBlock.granuleByteCount
+        )
+        guard let block = MemoryRegion(reserving: lead + size, usable: lead + usable)?.firstBlock else {
+            return nil
+        }
+        block.set(byteCount: size, .mapped)
+        return unsafe block.memory
+    }
+
+    /// Sets how many bytes of memory from ``reserve(byteCount:usable:)`` are in use.
+    @unsafe func charge(_ byteCount: Int, for memory: UnsafeMutableRawPointer) {
+        let block = unsafe MemoryBlock(of: memory)
+        let growth = byteCount - block.chargedByteCount
+        block.chargedByteCount = byteCount
+        grown.add(growth, ordering: .relaxed)
+        charge(growth)
+    }
+
+    /// Frees memory that the pool has handed out.
     @unsafe func free(_ memory: UnsafeMutableRawPointer) {
         let block = unsafe MemoryBlock(of: memory)
         if block.use == .mapped {
+            unsafe charge(0, for: memory)
             let region = MemoryRegion(of: block)
             unsafe grid_unmap(region.start, block.byteCount + MemoryBlock.granuleByteCount)
         } else {

@@ -13,6 +13,16 @@ private import CGridMemory
         address = UInt(bitPattern: start)
     }
 
+    /// Reserves a region of which only the first `usable` bytes can be accessed so far.
+    init?(reserving byteCount: Int, usable: Int) {
+        guard let start = unsafe grid_reserve(byteCount) else { return nil }
+        guard unsafe grid_commit(start, usable) else {
+            unsafe grid_unmap(start, byteCount)
+            return nil
+        }
+        address = UInt(bitPattern: start)
+    }
+
     /// The region that begins with `block`.
     init(of block: MemoryBlock) {
         address = block.address - Self.offset

@@ -8,7 +8,7 @@ import Synchronization
     // Memory safety: `table` is zero or the address of a table: its capacity, the address of the table before it, then
     // one address for each page, or zero for a missing page. Tables are freed only when no reader is left.
     private let table = Atomic<UInt>(0)
-    private let memory: MemoryPool
+    let memory: MemoryPool
 
     private static let headerWordCount = 2
     private static let smallestCapacity = 8
@@ -32,6 +32,9 @@ import Synchronization
     ///
     /// - Precondition: there is none with this number, which is at most one more than the greatest so far.
     func add(_ number: Int, byteCount: Int) { unsafe set(number, to: memory.allocate(byteCount: byteCount)) }
+
+    /// The same for the memory of an entry that exists already.
+    func add(_ number: Int, adopting entry: GrowableEntry) { unsafe set(number, to: entry.relinquish()) }
 
     /// Frees a page, which no thread may be reading.
     func remove(_ number: Int) {

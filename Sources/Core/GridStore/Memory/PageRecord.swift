@@ -9,6 +9,8 @@ struct PageRecord: BitwiseCopyable {
         case mixed
         /// One entry, allocated at its own size.
         case largeEntry
+        /// One ``GrowableEntry``, which is not part of the shard's budget.
+        case growableEntry
         /// Places of one size class that were moved elsewhere; the page goes when the last reader has left it.
         case evacuated
     }

@@ -92,6 +92,8 @@ struct EntryTable: ~Copyable {
         releaseMemory()
     }
 
+    var pool: MemoryPool { directory.entryPages.memory }
+
     var liveEntryCount: Int { index.count - sums.tombstoneCount }
 
     /// Whether the entry was flushed and is only waiting for the sweep to remove it.
@@ -172,6 +174,16 @@ struct EntryTable: ~Copyable {
         uncount(location.entry, at: location.reference)
         location.entry.restamp(version, expiry: expiry)
         location.entry.noteUse()
+        count(location.entry, at: location.reference)
+    }
+
+    /// Lengthens a growable entry whose collection has grown where it lies.
+    @inline(never)
+    mutating func extend(_ location: HashIndex.Location, to storedByteCount: Int) {
+        uncount(location.entry, at: location.reference)
+        location.entry.extend(to: storedByteCount, in: pool)
+        arena.pages[arena.pageNumber(of: location.reference)].placeByteCount = UInt32(
+            EntryArena.rounded(location.entry.byteCount))
         count(location.entry, at: location.reference)
     }
 
@@ -272,6 +284,11 @@ struct EntryTable: ~Copyable {
             return place
         }
         return arena.allocate(byteCount: byteCount, budget: &budget)
+    }
+
+    /// Takes over the place of a growable entry; only the record of its page may overdraw the budget.
+    mutating func adopt(_ entry: GrowableEntry) -> EntryReference? {
+        budget.overdraw(for: arena.cost(ofPage: 0)) ? arena.adopt(entry, budget: &budget) : nil
     }
 
     /// Gives back a place that was taken and not used.
@@ -545,7 +562,7 @@ struct EntryTable: ~Copyable {
         let byteCount = sign * arena.placeByteCount(of: reference)
         shared.keySpaces.add(entryCount: sign, byteCount: byteCount, to: space)
         if scope.pins(entry) { shared.keySpaces.add(pinnedByteCount: byteCount, to: space) }
-        if TagIndexClass(of: entry)?.isLikely == true {
+        if TagIndexClass(ofAnySize: entry)?.isLikely == true {
             shared.keySpaces.add(indexByteCount: byteCount, to: space)
         }
         arena.pages[arena.pageNumber(of: reference)].keySpaces |= 1 << space.number

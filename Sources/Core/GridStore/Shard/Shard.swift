@@ -112,6 +112,30 @@ struct Shard: ~Copyable {
         }
     }
 
+    /// Makes a saved collection the entry of its key without copying it; returns why that failed, if it did.
+    mutating func adopt(
+        _ growable: GrowableEntry, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, at now: WallTime
+    ) -> StoreError? {
+        let (entry, former) = (growable.entry, table.directory.find(key, fingerprint))
+        let isAdded = former.map { $0.entry.isValueless || table.isFlushed($0.entry) } ?? true
+        // It skips probation, whose share of the shard it would exceed.
+        entry.prepareAdoption(
+            inSlot: fingerprint.slotIndex, metadata, marks: former?.entry.rewrittenMarks ?? [.held, .used])
+        if let former { table.hide(former, fingerprint) }
+        defer { if former != nil { table.directory.endHiding() } }
+        guard evictor.prepareIndex(forSlot: fingerprint.slotIndex, at: now, &table),
+            let place = table.adopt(growable)
+        else {
+            table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
+            if !isAdded { table.observer?(.evicted, key, metadata.version) }
+            return .noRoom(neededByteCount: entry.byteCount, limitInBytes: table.budget.limitInBytes)
+        }
+        table.insert(entry, at: place, fingerprint)
+        if isAdded { table.observer?(.added, key, metadata.version) }
+        return nil
+    }
+
     /// Merges an entry, unless its key space could not hold it even if it held nothing else.
     mutating func admit(
         _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
@@ -373,6 +397,26 @@ struct Shard: ~Copyable {
     /// Evicts the entry of `key` if it is older than `version`, which could not be stored for lack of room.
     mutating func evict(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, olderThan version: Version) {
         evictor.evict(key, fingerprint, olderThan: version, &table)
+    }
+
+    /// Evicts one growable entry, with `isGentle` only one without its reference bit; returns whether there was one.
+    mutating func evictGrowableEntry(isGentle: Bool, at now: WallTime) -> Bool {
+        var number = 0
+        while let found = table.arena.firstPage(from: number, where: { $0.use == .growableEntry }) {
+            var placeIndex = 0
+            number = found + 1
+            guard let (entry, reference) = table.arena.nextEntry(inPage: found, from: &placeIndex),
+                !table.scope.pins(entry)
+            else { continue }
+            if isGentle, entry.marks.contains(.used) {
+                table.forgetUse(of: entry)
+                continue
+            }
+            evictor.dropValue(entry, at: reference, now: now, &table)
+            table.waitForPlaces()
+            return true
+        }
+        return false
     }
 
     /// Removes the value of `key` if it has expired, as the sweep would.

@@ -143,11 +143,13 @@ extension Entry {
     @inline(__always)
     func visitPortableForm(
         _ dictionary: LZ4Dictionary, _ fences: @autoclosure () -> TagFences,
-        extent: CollectionExtent = .whole,
+        extent: CollectionExtent, wholeByteLimit: @autoclosure () -> Int = .max,
         _ body: (EntryMetadata, Span<UInt8>) -> Void
     ) {
         guard !isInvalidated(by: fences()) else { return body(.tombstone(version: version), Span()) }
-        guard _fastPath(!isCollection) else { return visitCollection(extent) { body(metadata, $0) } }
+        guard _fastPath(!isCollection) else {
+            return visitCollection(extent, wholeByteLimit: wholeByteLimit()) { body(metadata, $0) }
+        }
         // Safe because the caller keeps the entry in place.
         guard isCompressed else { return body(metadata, unsafe storedBytes.span) }
         withStoredEntry(dictionary) { $0.withPortableForm(body) }

@@ -120,6 +120,12 @@ extension CommandError {
         CommandError("WRONGTYPE Operation against a key holding the wrong kind of value")
     }
 
+    static var collectionTooLargeToCopy: CommandError {
+        CommandError(
+            "ERR the collection exceeds storage.max_value_mb, so it cannot be moved or copied; nothing was done"
+        )
+    }
+
     static var noSuchKey: CommandError { CommandError("ERR no such key") }
 
     /// Creates the error for a failed operation; the message for a sum that is not finite depends on the expected `reply`.
@@ -135,10 +141,11 @@ extension CommandError {
         case .tooManyBytes:
             self.init(
                 "ERR the collection or the reply would exceed \(result?.number ?? 0) bytes; nothing was done. "
-                    + "Split it, or raise storage.max_value_mb and storage.max_memory_mb")
+                    + "Read it in ranges or by a scan, or raise storage.max_value_mb (reply) or storage.max_memory_mb (collection)"
+            )
         case .tooManyElements:
             self.init(
-                "ERR a collection or a reply has at most \(CollectionKind.maximumElementCount) elements; nothing was done"
+                "ERR a reply has at most \(CollectionKind.maximumElementCount) elements; nothing was done"
             )
         case .done, .unknownOperation, nil:
             self.init("ERR the owner of the key does not support this command yet")

@@ -43,7 +43,7 @@ struct ScriptInterpreter: Sendable {
         (client.keySpace, client.followsRedirections) = selected
         (client.isScripted, client.scriptNanoseconds) = (false, nanoseconds)
         if case .refused(let reason) = outcome {
-            workspace.scriptRefusal = CommandError(message: reason)
+            workspace.refusal = CommandError(message: reason)
             throw CommandError(message: Array("ERR ".utf8) + reason)
         }
         guard !monitored.isEmpty, outcome == .replied, !workspace.isInterrupted else { return }

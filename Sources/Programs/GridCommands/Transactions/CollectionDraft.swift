@@ -11,6 +11,8 @@ struct CollectionDraft: Sendable {
     /// `nil` for a new collection.
     private let source: CollectionSource?
     private var copy: CollectionCopy?
+    /// Whether the primary has refused a copy, because it would not fit a message.
+    private var isTooLarge = false
     /// Whether the draft replaces the key's value; otherwise its effects are applied to that value.
     private(set) var isReplacement: Bool
     private var effects: [UInt8] = []
@@ -43,23 +45,26 @@ struct CollectionDraft: Sendable {
         _ operand: [UInt8], limit: Int, mayDiverge: Bool, knowing findings: inout OptimisticTransactionResults
     ) -> (result: CollectionResult, hasChanged: Bool)? {
         if copy == nil, guess == nil, let source {
-            if !isCopyDue(of: source, knowing: &findings) {
-                return trial(of: operand, on: source, limit: limit, knowing: &findings)
+            if !isTooLarge, isCopyDue(of: source, knowing: &findings), !fetchCopy(knowing: &findings) {
+                return nil
             }
-            guard fetchCopy(knowing: &findings) else { return nil }
+            if copy == nil { return trial(of: operand, on: source, limit: limit, knowing: &findings) }
         }
         if guess != nil, let source { return guess(operand, on: source, limit: limit, knowing: &findings) }
+        // A replacement has to fit a message. The primary checks the size of any other collection when it applies the effects.
         guard
             let (result, made) = copy?.carryOut(
-                operand, limit: limit, mayDiverge: mayDiverge, notesEffects: !isReplacement)
+                operand, limit: isReplacement ? limit : .max / 256, resultLimit: limit,
+                mayDiverge: mayDiverge,
+                notesEffects: !isReplacement)
         else { return nil }
         if let made { if effects.isEmpty { effects = made } else { effects += made } }
         return (result, made != nil)
     }
 
-    /// Returns the serialized collection, or `nil` if it has to be fetched from the primary first.
+    /// Returns the serialized collection, `nil` if it has to be fetched from the primary first, and no bytes if it is too large.
     mutating func flatForm(knowing findings: inout OptimisticTransactionResults) -> [UInt8]? {
-        copy != nil || fetchCopy(knowing: &findings) ? copy?.flatForm : nil
+        copy != nil || fetchCopy(knowing: &findings) ? copy?.flatForm ?? [] : nil
     }
 
     /// Makes the draft independent of what the key holds, if it is a copy.
@@ -118,7 +123,8 @@ struct CollectionDraft: Sendable {
 
     private mutating func fetchCopy(knowing findings: inout OptimisticTransactionResults) -> Bool {
         guard let source, let flat = findings.flatForm(of: source) else { return false }
-        (copy, guess) = (CollectionCopy(kind, flat: flat, at: source.now) ?? CollectionCopy(kind), nil)
+        copy = CollectionCopy(kind, flat: flat, at: source.now)
+        if copy == nil { isTooLarge = true } else { guess = nil }
         _ = copy?.carryOut(CollectionOperation(.apply, of: kind).appending(effects).bytes, limit: .max / 256)
         return true
     }

@@ -60,7 +60,7 @@ struct CollectionFindings: Sendable {
     private static var maximumQuestionByteCount: Int { 1 << 20 }
 
     let source: CollectionSource
-    /// The serialized collection, once it has been fetched.
+    /// The serialized collection, once it has been fetched; empty if it is too large.
     private(set) var flatForm: [UInt8]?
     private var outcomes: [Step: Outcome] = [:]
     private var question: Question?

@@ -247,8 +247,8 @@ extension QueuedCommands {
                     throw CommandError(
                         "EXECABORT Transaction discarded because of: a command cannot be atomic")
                 }
-                // Redis has no such limits, so no client expects the other commands to commit without the script.
-                if let refusal = workspace.scriptRefusal {
+                // Redis has no such limits, so no client expects the other commands to commit without this one.
+                if let refusal = workspace.refusal {
                     throw CommandError(
                         message: Array("EXECABORT Transaction discarded because of: ".utf8) + refusal.message)
                 }

@@ -128,7 +128,7 @@ extension Workspace {
         client.reply.writeInteger(try operate(filling, on: key, for: client).number)
     }
 
-    /// Returns the answers; an empty array after writing the error for an invalid key, or `nil` if the primary has to be asked first.
+    /// Returns the answers; an empty array after writing the error for an invalid key or a refusal, or `nil` if the primary has to be asked first.
     private mutating func answers(
         to requests: [CacheRequest], part: ValuePart = .whole, _ client: inout ClientState
     ) -> [CacheAnswer]? {
@@ -137,6 +137,11 @@ extension Workspace {
             return []
         }
         let answers = requests.compactMap { answer($0, part: part) }
-        return answers.count == requests.count ? answers : nil
+        guard answers.count == requests.count else { return nil }
+        guard let refusal, answers.contains(where: { if case .failed = $0 { true } else { false } }) else {
+            return answers
+        }
+        client.reply.writeError(refusal.message)
+        return []
     }
 }

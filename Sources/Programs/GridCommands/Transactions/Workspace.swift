@@ -46,8 +46,8 @@ struct Workspace: Sendable {
     private var messageByteCount = 0
     /// What is left of an `EXEC` once the changes are made.
     var remainder: [Transaction.Remainder] = []
-    /// The error of a script that has exceeded a limit, which refuses its whole transaction.
-    var scriptRefusal: CommandError?
+    /// The error of a script or a command that has exceeded a limit, which refuses its whole transaction.
+    var refusal: CommandError?
     /// The journal of keyspace events; `nil` unless they are published.
     var events: EventJournal?
     /// The journal of reads; `nil` unless the client tracks what it reads.
@@ -217,11 +217,17 @@ struct Workspace: Sendable {
     }
 
     /// Reads an entry including the elements of a collection; returns `nil` if they have to be fetched first.
+    ///
+    /// The answer is a failure only together with a ``refusal``.
     private mutating func readWhole(_ key: [UInt8]) -> CacheAnswer? {
         let (answer, index) = (read(key), index(of: key))
         guard var entry = answer?.entry, let kind = entry.kind else { return answer }
         copies[index].prepareDraft(of: kind, key: key, at: now)
         guard let flat = copies[index].draft.flatForm(knowing: &findings) else { return nil }
+        guard !flat.isEmpty else {
+            refusal = .collectionTooLargeToCopy
+            return .failed(.outOfMemory)
+        }
         entry.value = flat
         return .found(entry)
     }

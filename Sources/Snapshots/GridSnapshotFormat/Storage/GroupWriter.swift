@@ -62,7 +62,7 @@ package struct GroupWriter: Sendable {
     package func holdsTheSame(as former: SnapshotManifest.Group, at wall: WallTime) -> Bool {
         var (walk, sum) = (walk, UInt64(0))
         while !walk.isOver {
-            walk.step(byteLimit: .max) { key, _, metadata, stored in
+            walk.step(byteLimit: .max, extent: .outline) { key, _, metadata, stored in
                 if metadata.isOfUse(stored, at: wall) {
                     sum &+= KeyVersion(metadata.version, ofKey: key).hash
                 }
@@ -77,9 +77,9 @@ package struct GroupWriter: Sendable {
         var piles = gather(at: wall)
         bytes.reserveCapacity(piles.reduce(bytes.count) { $0 + $1.pile.writer.count })
         var (entries, count, first) = ([UInt8](), 0, 0)
-        while let (slot, pile) = piles.popLast() {
+        while case (let slot, var pile)? = piles.popLast() {
             if count == 0 {
-                (first, entries) = (slot, [UInt8](copying: pile.writer.span))
+                (first, entries) = (slot, pile.writer.takeBytes())
             } else {
                 entries.append(copying: pile.writer.span)
             }

@@ -7,7 +7,7 @@ import GridVersioning
 ///     │ 4      │ 12   │ 12      │         │ 4      │
 ///     └────────┴──────┴─────────┴─────────┴────────┘
 ///
-/// It has an eighth of the collection's size. So a whole copy, which is sent when the journal does not reach back far enough, costs at
+/// It has an eighth of the collection's size, up to a few MiB. So a whole copy, which is sent when the journal does not reach back far enough, costs at
 /// most a constant factor more than the changes that it replaces.
 struct ChangeJournal: BitwiseCopyable {
     /// One change, as it lies in a journal or a patch.
@@ -49,7 +49,27 @@ struct ChangeJournal: BitwiseCopyable {
 
     static func capacity(forByteCount byteCount: Int) -> Int { byteCount / 8 }
 
+    /// Calls `body` with the changes of a patch that follow `base`, while it returns `true`.
+    ///
+    /// - Returns: the version that they lead to, which is `base` unless `body` has taken them all; `nil` if none follows `base`.
+    static func visit(_ changes: ByteView, since base: Version, _ body: (Change) -> Bool) -> Version? {
+        var (offset, version) = (0, base)
+        while let change = Change(in: changes, at: offset), change.base != base { offset += change.byteCount }
+        guard offset < changes.count else { return nil }
+        while let change = Change(in: changes, at: offset), change.base == version, body(change) {
+            (version, offset) = (change.version, offset + change.byteCount)
+        }
+        return offset == changes.count ? version : base
+    }
+
     mutating func removeAll() { used = 0 }
+
+    /// Moves the journal to a larger piece of the same memory.
+    mutating func enlarge(to byteCount: Int, in memory: inout ImageMemory) {
+        let larger = memory.allocate(byteCount)
+        memory.move(used, from: offset, to: larger)
+        (offset, capacity) = (larger, byteCount)
+    }
 
     /// Adds a change; one that is larger than the journal empties it.
     mutating func append(

@@ -17,6 +17,7 @@ struct CollectionBody: ~Copyable {
         /// At how many removals it is worth looking for some that can be forgotten.
         var forgettingCount = 8
         var end = 0
+        var growth = ImageMemory.Growth()
         var elements: RecordRun
         /// A second copy of a sorted set's live members, in score order; a small set builds it when it is first needed.
         ///
@@ -36,6 +37,23 @@ struct CollectionBody: ~Copyable {
         let value: ByteView?
         /// When a field of a hash expires, in milliseconds since 1970; zero for never.
         var expiry: UInt64 = 0
+
+        init(stamp: UInt64, value: ByteView?, expiry: UInt64 = 0) {
+            (self.stamp, self.value, self.expiry) = (stamp, value, expiry)
+        }
+
+        /// Reads a sound record of a collection with that base.
+        @inline(__always)
+        init(_ record: ElementRecord, base: UInt64, _ hasExpiries: Bool) {
+            guard let (offset, value) = record.stampAndValue else {
+                preconditionFailure("a record was not checked")
+            }
+            if _slowPath(hasExpiries), let (expiry, value) = ExpiryPrefix.split(value) {
+                self.init(stamp: base &+ offset, value: value, expiry: expiry)
+            } else {
+                self.init(stamp: base &+ offset, value: record.isRemoved ? nil : value)
+            }
+        }
 
         /// Zero wraps around, and so is later than any time.
         @inline(__always)
@@ -61,9 +79,13 @@ struct CollectionBody: ~Copyable {
 
     /// An empty collection.
     init(_ kind: CollectionKind, base: UInt64, floor: UInt64, reserving byteCount: Int = 0) {
+        self.init(kind, base: base, floor: floor, in: ImageMemory(capacity: byteCount + 512))
+    }
+
+    init(_ kind: CollectionKind, base: UInt64, floor: UInt64, in memory: consuming ImageMemory) {
         self.kind = kind
         header = Header(base: base, floor: floor, elements: RecordRun(kind == .list ? .index : .hash))
-        memory = ImageMemory(capacity: byteCount + 512)
+        self.memory = memory
     }
 
     /// The collection whose paged form lies in `memory`; it is changed there.
@@ -71,7 +93,7 @@ struct CollectionBody: ~Copyable {
     init(_ kind: CollectionKind, paged memory: consuming ImageMemory) {
         self.kind = kind
         header = memory.load(at: 0)
-        memory.end = header.end
+        (memory.end, memory.growth) = (header.end, header.growth)
         self.memory = memory
     }
 
@@ -131,6 +153,12 @@ struct CollectionBody: ~Copyable {
         return packed
     }
 
+    /// Moves the collection into `target`.
+    mutating func pack(into target: consuming ImageMemory, slack: Int, journalCapacity: Int) {
+        header = packed(into: &target, slack: slack, journalCapacity: journalCapacity)
+        memory = target
+    }
+
     /// Drops the pages that have been outgrown, which in one long operation would come to several times its records.
     @inline(__always)
     private mutating func packIfWasteful() {
@@ -142,24 +170,15 @@ struct CollectionBody: ~Copyable {
 
     @inline(never)
     private mutating func pack() {
-        var target = ImageMemory(
-            capacity: 3 * byteCount + header.journal.capacity + 2 * Self.toleratedWasteByteCount)
-        header = packed(into: &target, slack: 25, journalCapacity: header.journal.capacity)
-        memory = target
+        let capacity = 3 * byteCount + header.journal.capacity + 2 * Self.toleratedWasteByteCount
+        pack(into: ImageMemory(capacity: capacity), slack: 25, journalCapacity: header.journal.capacity)
     }
 
     // MARK: Members
 
     @inline(__always)
     func element(of record: ElementRecord) -> Element {
-        guard let (offset, value) = record.stampAndValue else {
-            preconditionFailure("a record was not checked")
-        }
-        let stamp = header.base &+ offset
-        if _slowPath(header.hasExpiries), let (expiry, value) = ExpiryPrefix.split(value) {
-            return Element(stamp: stamp, value: value, expiry: expiry)
-        }
-        return Element(stamp: stamp, value: record.isRemoved ? nil : value)
+        Element(record, base: header.base, header.hasExpiries)
     }
 
     subscript(member: ByteView) -> Element? {
@@ -349,14 +368,16 @@ struct CollectionBody: ~Copyable {
     /// The records of a list, or of a sorted set whose ranking is prepared, in their order.
     var sequence: RecordRun { kind == .list ? header.elements : header.ranking }
 
-    func records(ranks: Range<Int>) -> [ElementRecord] {
+    /// The records with these ranks, or only the first of them once their members exceed `byteLimit`.
+    func records(ranks: Range<Int>, byteLimit: Int = .max) -> [ElementRecord] {
         guard !ranks.isEmpty else { return [] }
-        var records: [ElementRecord] = []
+        var (records, room) = ([ElementRecord](), byteLimit)
         records.reserveCapacity(ranks.count)
         let run = sequence
         run.visit(from: run.position(ofRank: ranks.lowerBound, in: memory), in: memory) { record in
             records.append(record)
-            return records.count < ranks.count
+            room -= record.member.count
+            return records.count < ranks.count && room >= 0
         }
         return records
     }

@@ -22,6 +22,8 @@ enum CollectionForm: UInt8, BitwiseCopyable {
     case flatWithExpiry = 3
     /// What is left in an entry while its replacement is being stored; it cannot be read, and never leaves the store.
     case abandoned = 8
+    /// Stands for a collection that its receiver has to fetch in ``CollectionPart``s; the size of its elements follows in 64 bits.
+    case reference = 9
 
     /// The bit that is added to the number of a flat form if the values begin with an ``ExpiryPrefix``.
     static var expiriesBit: UInt8 { 4 }
@@ -33,7 +35,38 @@ enum CollectionForm: UInt8, BitwiseCopyable {
         first & expiriesBit != 0 || first == paged.rawValue
     }
 
+    /// The size that a reference states; `nil` for any other form.
+    static func referencedByteCount(in bytes: ByteView) -> Int? {
+        bytes.count == 9 && bytes[0] == reference.rawValue
+            ? Int(clamping: bytes.word(at: 1) & UInt64(UInt32.max)) : nil
+    }
+
+    static func reference(toByteCount byteCount: Int) -> [UInt8] {
+        [reference.rawValue] + (0..<8).map { UInt8(truncatingIfNeeded: byteCount >> (8 * $0)) }
+    }
+
     init?(of bytes: ByteView) { self.init(rawValue: bytes.isEmpty ? .max : bytes[0] & ~Self.expiriesBit) }
+}
+
+/// What precedes the records of a flat form.
+struct FlatHeader {
+    let base: UInt64
+    let floor: UInt64
+    let hasExpiries: Bool
+    let inheritedExpiry: InheritedExpiry
+    let byteCount: Int
+
+    /// `nil` unless the bytes begin like the flat form of such a collection.
+    init?(of kind: CollectionKind, in bytes: ByteView) {
+        let form = CollectionForm(of: bytes)
+        byteCount = CollectionForm.flatHeaderByteCount + (form == .flat ? 0 : 16)
+        guard form == .flat || form == .flatWithExpiry, bytes.count >= byteCount else { return nil }
+        hasExpiries = bytes[0] & CollectionForm.expiriesBit != 0
+        guard !hasExpiries || kind == .hash else { return nil }
+        (base, floor, inheritedExpiry) = (
+            bytes.word(at: 1), bytes.word(at: 9), InheritedExpiry(inFlat: bytes)
+        )
+    }
 }
 
 extension CollectionBody {
@@ -50,11 +83,8 @@ extension CollectionBody {
 
     /// Reads the flat form; `nil` when the bytes are not that.
     init?(_ kind: CollectionKind, flat bytes: ByteView) {
-        let form = CollectionForm(of: bytes)
-        let start = CollectionForm.flatHeaderByteCount + (form == .flat ? 0 : 16)
-        guard form == .flat || form == .flatWithExpiry, bytes.count >= start else { return nil }
-        let (records, hasExpiries) = (bytes.dropping(start), bytes[0] & CollectionForm.expiriesBit != 0)
-        guard !hasExpiries || kind == .hash else { return nil }
+        guard let flat = FlatHeader(of: kind, in: bytes) else { return nil }
+        let (records, hasExpiries) = (bytes.dropping(flat.byteCount), flat.hasExpiries)
         var (offset, liveCount, removals) = (0, 0, (count: 0, byteCount: 0))
         while offset < records.count {
             guard let record = ElementRecord(in: records, at: offset), record.isSound(in: kind, hasExpiries)
@@ -74,8 +104,8 @@ extension CollectionBody {
         else { return nil }
         // A ranking takes as much again, and growing would copy everything.
         let capacity = (kind == .sortedSet ? 3 : 2) * records.count
-        self.init(kind, base: bytes.word(at: 1), floor: bytes.word(at: 9), reserving: capacity)
-        (header.inheritedExpiry, header.hasExpiries) = (InheritedExpiry(inFlat: bytes), hasExpiries)
+        self.init(kind, base: flat.base, floor: flat.floor, reserving: capacity)
+        (header.inheritedExpiry, header.hasExpiries) = (flat.inheritedExpiry, hasExpiries)
         (header.removalCount, header.removalByteCount) = removals
         guard isPaged else {
             var page = PageTable.Page(capacity: records.count + 128, in: &memory)
@@ -134,10 +164,20 @@ extension CollectionBody {
 
     private var flatByteCount: Int { header.inheritedExpiry.flatHeaderByteCount + header.elements.byteCount }
 
-    var flatForm: [UInt8] {
-        let byteCount = flatByteCount
+    var flatForm: [UInt8] { flatForm(byteCount: flatByteCount) }
+
+    /// The flat form without its records.
+    var flatHeader: [UInt8] { flatForm(byteCount: header.inheritedExpiry.flatHeaderByteCount) }
+
+    func appendFlatForm(to bytes: inout [UInt8]) {
+        bytes += flatHeader
+        let pages = header.elements.pages
+        for index in 0..<pages.count { bytes.append(pages.page(index, in: memory).bytes(in: memory)) }
+    }
+
+    private func flatForm(byteCount: Int) -> [UInt8] {
         // Safe because `writeFlatForm` initialises all of the bytes.
-        return unsafe [UInt8](unsafeUninitializedCapacity: byteCount) { bytes, count in
+        unsafe [UInt8](unsafeUninitializedCapacity: byteCount) { bytes, count in
             writeFlatForm(to: unsafe ImageMemory(borrowing: UnsafeMutableRawBufferPointer(bytes)))
             count = byteCount
         }
@@ -149,7 +189,7 @@ extension CollectionBody {
         target.store(header.floor.littleEndian, at: 9)
         var offset = header.inheritedExpiry.flatHeaderByteCount
         let pages = header.elements.pages
-        for index in 0..<pages.count {
+        for index in 0..<pages.count where offset < target.capacity {
             target.write(pages.page(index, in: memory).bytes(in: memory), at: &offset)
         }
     }
@@ -171,13 +211,28 @@ extension CollectionBody {
             return header.inheritedExpiry.stamp == 0
                 && CollectionForm.flatHeaderByteCount + header.elements.byteCount == memory.capacity
         }
-        guard byteCount > memory.capacity / 4,
+        // A growable collection shrinks further before it is packed, so that there is little left to copy.
+        guard byteCount > memory.capacity / (memory.isGrowable ? 8 : 4),
             header.elements.byteCount > RecordRun.pageByteCount / 2,
-            !hasJournal || header.journal.capacity > 0
+            !hasJournal || header.journal.capacity > 0 || memory.isGrowable
         else { return false }
-        header.end = memory.end
-        memory.store(header, at: 0)
+        saveHeader()
         return true
+    }
+
+    @inline(__always)
+    mutating func saveHeader() {
+        (header.end, header.growth) = (memory.end, memory.growth)
+        memory.store(header, at: 0)
+    }
+
+    /// Lets the journal of a growable collection keep up with its size, up to `limit` bytes.
+    @inline(never)
+    mutating func enlargeJournal(upTo limit: Int) {
+        let wanted = min(ChangeJournal.capacity(forByteCount: byteCount), limit)
+        guard wanted >= 2 * header.journal.capacity || wanted == limit, wanted > header.journal.capacity
+        else { return }
+        header.journal.enlarge(to: wanted, in: &memory)
     }
 
     /// Whether its stored form is the flat one.
@@ -199,7 +254,7 @@ extension CollectionBody {
         let journalCapacity =
             hasJournal ? max(512, ChangeJournal.capacity(forByteCount: byteCount) * share / 100) : 0
         var packed = packed(into: &image, slack: share / 4, journalCapacity: journalCapacity)
-        packed.end = image.end
+        (packed.end, packed.growth) = (image.end, image.growth)
         _ = image.allocate(max(RecordRun.pageByteCount, byteCount / 8) * share / 100)
         image.store(packed, at: 0)
         return image
@@ -208,7 +263,7 @@ extension CollectionBody {
 
 extension ElementRecord {
     @inline(__always)
-    fileprivate func isSound(in kind: CollectionKind, _ hasExpiries: Bool) -> Bool {
+    func isSound(in kind: CollectionKind, _ hasExpiries: Bool) -> Bool {
         guard kind != .list else { return rest.isEmpty && !isRemoved }
         guard let value = stampAndValue?.value else { return false }
         return isRemoved ? value.isEmpty : hasExpiries ? ExpiryPrefix.split(value) != nil : kind.admits(value)

@@ -1,10 +1,21 @@
+private import CGridMemory
+
 /// The one block of memory in which a collection is worked on; everything in it is named by its offset.
 ///
 /// It begins in the place of an entry, or in memory of its own, and moves to a larger block of its own when it is full. So no change
-/// fails halfway. Pieces are handed out one behind the other and are never given back: packing the collection drops them.
+/// fails halfway. Pieces are handed out one behind the other and are never given back: packing the collection drops them. In a
+/// ``GrowableEntry`` it grows in place instead, and its pages are reused.
 ///
 /// Memory safety: `base` points to `capacity` bytes that this value uses exclusively, and every access is checked against `capacity`.
 @safe struct ImageMemory: ~Copyable {
+    /// What the image of a ``GrowableEntry`` has; both are zero in any other.
+    struct Growth: BitwiseCopyable {
+        /// The capacity up to which there is address space.
+        var reservedByteCount: UInt32 = 0
+        var freePages = FreePages()
+    }
+
+    var growth = Growth()
     private var base: UnsafeMutableRawPointer
     private(set) var capacity: Int
     /// Where the next piece begins.
@@ -25,16 +36,27 @@
 
     deinit { if !isBorrowed { unsafe base.deallocate() } }
 
+    var isGrowable: Bool { growth.freePages.exist }
+
+    /// A longer page of records is split, unless it has one record.
+    var pageByteCount: Int { isGrowable ? FreePages.pageByteCount : RecordRun.pageByteCount }
+
     /// Returns the offset of a new piece, and invalidates all views of this memory.
     @inline(__always)
     mutating func allocate(_ byteCount: Int) -> Int {
-        if end + byteCount > capacity { grow(to: 2 * (end + byteCount)) }
+        if end + byteCount > capacity { grow(for: end + byteCount) }
         defer { end += byteCount }
         return end
     }
 
     @inline(never)
-    private mutating func grow(to byteCount: Int) {
+    private mutating func grow(for needed: Int) {
+        // Small steps, because a full store evicts for each of them at once.
+        let extended = needed + max(needed / 128, 64 << 10)
+        if isBorrowed, extended <= growth.reservedByteCount, unsafe grid_commit(base, extended) {
+            return capacity = extended
+        }
+        let byteCount = 2 * needed
         let larger = UnsafeMutableRawPointer.allocate(byteCount: byteCount, alignment: 8)
         unsafe larger.copyMemory(from: base, byteCount: end)
         if !isBorrowed { unsafe base.deallocate() }

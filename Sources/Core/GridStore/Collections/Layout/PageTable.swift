@@ -25,9 +25,20 @@ struct PageTable: BitwiseCopyable {
 
         /// An empty page with room for so many bytes.
         init(capacity: Int, in memory: inout ImageMemory) {
-            offset = memory.allocate(capacity)
-            self.capacity = capacity
+            let free = memory.growth.freePages
+            (offset, self.capacity) =
+                free.exist ? free.take(capacity, in: &memory) : (memory.allocate(capacity), capacity)
         }
+
+        /// Moves the records to memory with room for so many bytes.
+        mutating func move(toCapacity byteCount: Int, in memory: inout ImageMemory) {
+            let target = Page(capacity: byteCount, in: &memory)
+            memory.move(used, from: offset, to: target.offset)
+            release(in: memory)
+            (offset, capacity) = (target.offset, target.capacity)
+        }
+
+        func release(in memory: borrowing ImageMemory) { memory.growth.freePages.release(self, in: memory) }
 
         /// A page that these bytes fill.
         init(bytes: Range<Int>, liveCount: Int) {

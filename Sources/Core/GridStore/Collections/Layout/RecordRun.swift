@@ -1,4 +1,4 @@
-/// Records in pages of about a kilobyte: a B-tree of two levels whose upper one is a ``PageTable``.
+/// Records in pages of a few kilobytes at most: a B-tree of two levels whose upper one is a ``PageTable``.
 ///
 /// A change moves bytes within one page. A rank is found by adding up the counts of the pages, from the nearer end. Only a sole page is
 /// ever empty.
@@ -17,7 +17,7 @@ struct RecordRun: BitwiseCopyable {
         var offset = 0
     }
 
-    /// A longer page is split, unless it has one record.
+    /// The ``ImageMemory/pageByteCount`` of a collection that does not grow in place.
     static var pageByteCount: Int { 1_024 }
 
     private(set) var pages = PageTable()
@@ -212,10 +212,7 @@ struct RecordRun: BitwiseCopyable {
         var page = pages.page(position.page, in: memory)
         let (growth, tail) = (newByteCount - old.byteCount, position.offset + old.byteCount)
         if page.used + growth > page.capacity {
-            page.capacity = (page.used + growth) * 3 / 2
-            let offset = memory.allocate(page.capacity)
-            memory.move(page.used, from: page.offset, to: offset)
-            page.offset = offset
+            page.move(toCapacity: (page.used + growth) * (memory.isGrowable ? 2 : 3) / 2, in: &memory)
         }
         if growth != 0 {
             memory.move(page.used - tail, from: page.offset + tail, to: page.offset + tail + growth)
@@ -227,12 +224,33 @@ struct RecordRun: BitwiseCopyable {
         page.used += growth
         page.liveCount += added
         (byteCount, liveCount) = (byteCount + growth, liveCount + added)
-        guard page.used > 0 || pages.count == 1 else { return pages.remove(at: position.page, in: memory) }
+        guard page.used > 0 || pages.count == 1 else {
+            page.release(in: memory)
+            return pages.remove(at: position.page, in: memory)
+        }
         if order == .score, position.offset == 0 {
             page.key = ElementRecord(in: page.bytes(in: memory), at: 0)?.scoreRank ?? 0
         }
         pages.set(page, at: position.page, in: memory)
-        if growth > 0, page.used > Self.pageByteCount { split(position.page, in: &memory) }
+        if growth > 0, page.used > memory.pageByteCount {
+            split(position.page, after: position.offset..<position.offset + newByteCount, in: &memory)
+        } else if growth < 0, _slowPath(memory.isGrowable), page.used < FreePages.pageByteCount / 2 {
+            _ = join(position.page, in: memory) || join(position.page - 1, in: memory)
+        }
+    }
+
+    /// Moves the records of the next page into this one if both are sparse, because no packing will; returns whether it did.
+    private mutating func join(_ index: Int, in memory: borrowing ImageMemory) -> Bool {
+        guard index >= 0, index + 1 < pages.count else { return false }
+        var page = pages.page(index, in: memory)
+        let next = pages.page(index + 1, in: memory)
+        guard page.used + next.used <= min(page.capacity, memory.pageByteCount * 3 / 4) else { return false }
+        memory.move(next.used, from: next.offset, to: page.offset + page.used)
+        (page.used, page.liveCount) = (page.used + next.used, page.liveCount + next.liveCount)
+        pages.set(page, at: index, in: memory)
+        next.release(in: memory)
+        pages.remove(at: index + 1, in: memory)
+        return true
     }
 
     /// Removes the records with these ranks from a run without removals.
@@ -273,7 +291,10 @@ struct RecordRun: BitwiseCopyable {
             }
             (byteCount, liveCount) = (byteCount - (page.used - used), liveCount - removedLiveCount)
             (page.used, page.liveCount) = (used, page.liveCount - removedLiveCount)
-            guard used > 0 || keptCount == 0 && index == pages.count - 1 else { continue }
+            guard used > 0 || keptCount == 0 && index == pages.count - 1 else {
+                page.release(in: memory)
+                continue
+            }
             pages.set(page, at: keptCount, in: memory)
             keptCount += 1
         }
@@ -281,7 +302,9 @@ struct RecordRun: BitwiseCopyable {
     }
 
     /// Moves the later half of a page, or that with the greater hashes, into a new one.
-    private mutating func split(_ index: Int, in memory: inout ImageMemory) {
+    ///
+    /// In a large collection a record that was `added` at either end gets a page of its own, so that pushes leave full pages behind.
+    private mutating func split(_ index: Int, after added: Range<Int>, in memory: inout ImageMemory) {
         var lower = pages.page(index, in: memory)
         var records: [(offset: Int, byteCount: Int, key: UInt64, isRemoved: Bool)] = []
         var offset = 0
@@ -291,10 +314,14 @@ struct RecordRun: BitwiseCopyable {
             offset += record.byteCount
         }
         let keys = records.map(\.key).sorted()
-        let middle = keys[keys.count / 2]
+        var middle = keys[keys.count / 2]
+        if memory.isGrowable, order != .hash {
+            if index == 0, added.lowerBound == 0 { middle = keys[min(1, keys.count - 1)] }
+            if index == pages.count - 1, added.upperBound == lower.used { middle = keys[keys.count - 1] }
+        }
         guard middle > keys[0] else { return }
         let movedByteCount = records.reduce(0) { $0 + ($1.key >= middle ? $1.byteCount : 0) }
-        var upper = PageTable.Page(capacity: movedByteCount * 5 / 4, in: &memory)
+        var upper = PageTable.Page(capacity: movedByteCount * (memory.isGrowable ? 4 : 5) / 4, in: &memory)
         (lower.used, lower.liveCount) = (0, 0)
         func move(_ index: Int, to page: inout PageTable.Page, from start: Int) {
             memory.move(
@@ -312,6 +339,9 @@ struct RecordRun: BitwiseCopyable {
         }
         upper.key =
             order == .score ? ElementRecord(in: upper.bytes(in: memory), at: 0)?.scoreRank ?? 0 : middle
+        if memory.isGrowable, lower.capacity > FreePages.capacity(for: lower.used) {
+            lower.move(toCapacity: lower.used, in: &memory)
+        }
         pages.set(lower, at: index, in: memory)
         pages.insert(upper, at: index + 1, in: &memory)
     }
@@ -345,10 +375,11 @@ struct RecordRun: BitwiseCopyable {
     func packed(from source: borrowing ImageMemory, into target: inout ImageMemory, slack: Int) -> RecordRun {
         var run = self
         run.pages = PageTable(capacity: pages.count + pages.count * slack / 100, in: &target)
+        let joinedByteCount = target.isGrowable ? target.pageByteCount * 7 / 8 : Self.pageByteCount / 2
         var first = 0
         while first < pages.count {
             var (end, used) = (first + 1, pages.page(first, in: source).used)
-            while end < pages.count, used + pages.page(end, in: source).used <= Self.pageByteCount / 2 {
+            while end < pages.count, used + pages.page(end, in: source).used <= joinedByteCount {
                 used += pages.page(end, in: source).used
                 end += 1
             }

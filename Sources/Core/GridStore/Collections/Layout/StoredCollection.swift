@@ -7,11 +7,15 @@ import GridIdentity
 /// which has everything that is needed afterwards, and the compiler rejects any later use of the body.
 struct StoredCollection: ~Copyable {
     let chores: CollectionChores
+    /// The entry in which the collection is saved already, if any; there are no bytes then.
+    let growable: GrowableEntry?
     private let memory: ImageMemory
 
     /// A paged collection gets no more room to spare than fits into `limit`.
-    init(_ body: consuming CollectionBody, hasJournal: Bool, limit: Int) {
-        memory = body.storedForm(hasJournal: hasJournal, limit: limit)
+    init(_ body: consuming CollectionBody, at growable: GrowableEntry? = nil, hasJournal: Bool, limit: Int) {
+        self.growable = growable
+        memory =
+            growable == nil ? body.storedForm(hasJournal: hasJournal, limit: limit) : ImageMemory(capacity: 0)
         chores = body.chores
     }
 
@@ -31,6 +35,18 @@ struct CollectionChores {
 }
 
 extension CollectionBody {
+    /// Saves the collection in the `place` where it lies, or else packs it into a new one; `nil` if there is no address space.
+    mutating func makeGrowable(
+        at place: GrowableEntry?, forKey key: Span<UInt8>, _ limits: CollectionLimits, in pool: MemoryPool
+    ) -> GrowableEntry? {
+        if let place, place.save(&self) { return place }
+        guard let new = GrowableEntry(forKey: key, of: kind, reserving: limits.reservedByteCount, in: pool)
+        else { return nil }
+        prepareRanking()
+        pack(into: new.makeImage(), slack: 0, journalCapacity: header.journal.capacity)
+        return new.save(&self) ? new : nil
+    }
+
     var chores: CollectionChores {
         CollectionChores(
             hasManyRemovals: hasManyRemovals, earliestExpiry: header.hasExpiries ? earliestExpiry : nil)
@@ -45,9 +61,14 @@ extension Shard {
         _ collection: borrowing StoredCollection, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, at now: WallTime
     ) -> StoreError? {
-        let failure = collection.withBytes {
-            put(metadata.isCollection ? $0 : Span(), metadata, forKey: key, fingerprint, at: now)
-        }
+        let failure =
+            if let growable = collection.growable {
+                adopt(growable, metadata, forKey: key, fingerprint, at: now)
+            } else {
+                collection.withBytes {
+                    put(metadata.isCollection ? $0 : Span(), metadata, forKey: key, fingerprint, at: now)
+                }
+            }
         if failure == nil, !collection.chores.isEmpty, let stored = location(of: key, fingerprint) {
             table.note(collection.chores, at: stored)
         }

@@ -129,6 +129,21 @@ struct CollectionEditor: ~Copyable {
         return true
     }
 
+    /// Appends what the valid effects on a list do to its first `count` elements, and updates that count.
+    static func clip(_ effects: ByteView, toFirst count: inout UInt64, into clipped: inout [UInt8]) {
+        var cursor = ByteCursor(effects)
+        while let tag = cursor.read(1), let index = cursor.readNumber(), let length = cursor.readNumber() {
+            let element = Effect(rawValue: tag[0]) == .insert ? cursor.read(Int(length)) : nil
+            guard index < count else { continue }
+            let taken = element == nil ? min(length, count - index) : length
+            clipped.append(tag)
+            clipped.append(number: index)
+            clipped.append(number: taken)
+            if let element { clipped.append(element) }
+            count = element == nil ? count - taken : count + 1
+        }
+    }
+
     /// Whether effects do nothing but take elements away.
     static func onlyRemove(_ effects: ByteView) -> Bool {
         var cursor = ByteCursor(effects)

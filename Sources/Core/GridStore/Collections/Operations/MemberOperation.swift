@@ -11,7 +11,7 @@ struct MemberOperation {
 
     func get(in body: borrowing CollectionBody) -> CollectionResult {
         var (result, cursor) = (CollectionResult(), run.cursor)
-        while let member = cursor.readCounted(), result.items.count <= 2 * run.limit {
+        while let member = cursor.readCounted(), result.items.count <= 2 * run.resultLimit {
             let value = body[member]?.value(at: run.now)
             if run.has(.countsOnly) {
                 result.number += Int64(run.has(.withValues) ? value?.count ?? 0 : value == nil ? 0 : 1)
@@ -27,16 +27,18 @@ struct MemberOperation {
             return CollectionResult(number: count)
         }
         var result = CollectionResult()
-        result.items.reserveCapacity(body.header.elements.byteCount)
+        result.items.reserveCapacity(min(body.header.elements.byteCount, run.resultLimit))
         let tellsExpiries = body.header.hasExpiries && run.has(.withExpiries)
         if tellsExpiries { result.number = 1 }
-        body.forEachMember { member, element in
-            tell(member, element, in: &result)
+        body.header.elements.visit(in: body.memory) { record in
+            let element = body.element(of: record)
+            tell(record.member, element, in: &result)
             if tellsExpiries, element.value(at: run.now) != nil {
                 result.append(number: Int64(element.expiry))
             }
+            return result.items.count <= run.resultLimit
         }
-        return result
+        return result.items.count <= run.resultLimit ? result : run.excessResult
     }
 
     /// Scans whole pages; the cursor is the lowest hash of the next page, so it stays valid when pages are split or merged.
@@ -48,7 +50,9 @@ struct MemberOperation {
             CollectionResult(), elements.page(ofHash: start, in: body.memory), 0
         )
         let first = index
-        while index < elements.pages.count, index == first || seenCount < run.head.second {
+        while index < elements.pages.count,
+            index == first || seenCount < run.head.second && result.items.count < run.resultLimit / 2
+        {
             let page = elements.pages.page(index, in: body.memory)
             var offset = 0
             while let record = ElementRecord(in: page.bytes(in: body.memory), at: offset) {
@@ -71,13 +75,13 @@ struct MemberOperation {
         let (wanted, count) = (run.head.first, editor.body.count(at: run.now))
         guard count > 0 else { return CollectionResult() }
         guard wanted >= 0 || !run.has(.removes) else { return nil }
-        guard wanted >= -Int64(CollectionKind.maximumElementCount) else {
+        guard min(wanted, Int64(count)).magnitude <= CollectionKind.maximumElementCount else {
             return CollectionResult(.tooManyElements)
         }
         var (result, drawn) = (CollectionResult(), [UInt8]())
-        for record in records(drawing: Int(wanted), among: count, in: editor.body)
-        where result.items.count <= 2 * run.limit {
+        for record in records(drawing: Int(wanted), among: count, in: editor.body) {
             tell(record.member, editor.body.element(of: record), in: &result)
+            guard result.items.count <= run.resultLimit else { return run.excessResult }
             if run.has(.removes) { drawn.append(counted: record.member) }
         }
         editor.remove(members: drawn)
@@ -97,7 +101,9 @@ struct MemberOperation {
         }
         func isPresent(_ record: ElementRecord) -> Bool { body.element(of: record).value(at: run.now) != nil }
         // A few records are found by their ranks, which count expired fields too; a draw that meets one is repeated.
-        if drawnCount * elements.pages.count <= 8 * count, drawnCount * (body.count - count) <= count {
+        if drawnCount * elements.pages.count <= (body.memory.isGrowable ? 128 : 8) * count,
+            drawnCount * (body.count - count) <= count
+        {
             for _ in 0..<8 {
                 let records = ranks(among: body.count).compactMap {
                     elements.record(at: elements.position(ofRank: $0, in: body.memory), in: body.memory)

@@ -4,8 +4,10 @@ private import GridVersioning
 /// One execution of a ``CollectionOperation``, which checks the limits and dispatches on the operation's code.
 struct OperationRun {
     let head: OperationHead
-    /// The maximum size in bytes of the collection, and of the result.
+    /// The maximum size in bytes of the collection.
     let limit: Int
+    /// The same for the result.
+    let resultLimit: Int
     /// Whether another copy may have members that this one lacks.
     let mayDiverge: Bool
     /// Fields that have expired by this time, in milliseconds since 1970, count as absent.
@@ -18,21 +20,27 @@ struct OperationRun {
     /// What a record takes beside its member and value, at most.
     private static var recordOverhead: Int { 16 }
 
-    init?(_ operand: ByteView, limit: Int, mayDiverge: Bool, at now: UInt64) {
+    init?(_ operand: ByteView, limit: Int, resultLimit: Int, mayDiverge: Bool, at now: UInt64) {
         guard let head = OperationHead(reading: operand) else { return nil }
-        self.init(head, of: operand, limit: limit, mayDiverge: mayDiverge, at: now)
+        self.init(head, of: operand, limit: limit, resultLimit: resultLimit, mayDiverge: mayDiverge, at: now)
     }
 
     @inline(__always)
-    init(_ head: OperationHead, of operand: ByteView, limit: Int, mayDiverge: Bool, at now: UInt64) {
+    init(
+        _ head: OperationHead, of operand: ByteView, limit: Int, resultLimit: Int, mayDiverge: Bool,
+        at now: UInt64
+    ) {
         self.head = head
-        self.limit = limit
+        (self.limit, self.resultLimit) = (limit, resultLimit)
         self.mayDiverge = mayDiverge
         self.now = now
         items = operand.dropping(head.byteCount)
     }
 
     var cursor: ByteCursor { ByteCursor(items) }
+
+    /// What an operation returns instead of a result that would be too long, before it changes anything.
+    var excessResult: CollectionResult { CollectionResult(.tooManyBytes, number: Int64(resultLimit)) }
 
     func has(_ option: CollectionOperation.Options) -> Bool { head.options.contains(option) }
 
@@ -54,14 +62,14 @@ struct OperationRun {
         let hadElements = hasElements(&editor)
         var (result, roomCount) = (CollectionResult(), 64)
         repeat {
-            if let status = refusal(by: editor.body) {
-                result = CollectionResult(status, number: status == .tooManyBytes ? Int64(limit) : 0)
+            if wouldExceedLimit(editor.body) {
+                result = CollectionResult(.tooManyBytes, number: Int64(limit))
             } else {
                 result = dispatch(&editor) ?? CollectionResult(.unknownOperation)
             }
         } while _slowPath(result.status != .done) && makeRoom(after: result.status, &roomCount, &editor)
-        if result.items.count > limit + CollectionForm.flatHeaderByteCount, !editor.hasChanged {
-            result = CollectionResult(.tooManyBytes, number: Int64(limit))
+        if result.items.count > resultLimit + CollectionForm.flatHeaderByteCount, !editor.hasChanged {
+            result = excessResult
         }
         if !head.isTrial {
             (result.hadElements, result.hasElements) = (hadElements, hasElements(&editor))
@@ -87,7 +95,7 @@ struct OperationRun {
     private func makeRoom(
         after status: CollectionResult.Status, _ count: inout Int, _ editor: inout CollectionEditor
     ) -> Bool {
-        guard status == .tooManyBytes || status == .tooManyElements, !head.isRead,
+        guard status == .tooManyBytes, !head.isRead,
             editor.body.header.hasExpiries
         else { return false }
         // A stamp ignores a sudden jump of the wall clock; the changes of a draft have none yet.
@@ -98,22 +106,18 @@ struct OperationRun {
         return expired.count > 0
     }
 
-    /// The limit that an operation that adds elements would exceed, if any; it is checked before anything changes.
+    /// Whether an operation that adds elements would make the collection too large; it is checked before anything changes.
     @inline(__always)
-    private func refusal(by body: borrowing CollectionBody) -> CollectionResult.Status? {
+    private func wouldExceedLimit(_ body: borrowing CollectionBody) -> Bool {
         switch head.code {
         case .put, .add, .push, .assign, .insertBeside, .apply, .putExpiring: break
         case .count, .get, .list, .draw, .scan, .rank, .range, .locate, .export, .trial, .trials, .remove,
             .trim,
             .removeEqual, .replace, .expiries, .expire:
-            return nil
+            return false
         }
         // Each item takes at least one byte, so far from the limits the items need not be counted.
-        if body.byteCount &+ 2 &* (1 &+ Self.recordOverhead) &* items.count <= limit,
-            body.count &+ items.count <= CollectionKind.maximumElementCount
-        {
-            return nil
-        }
+        if body.byteCount &+ 2 &* (1 &+ Self.recordOverhead) &* items.count <= limit { return false }
         var (cursor, itemCount) = (cursor, 0)
         while cursor.readCounted() != nil { itemCount &+= 1 }
         let count =
@@ -122,10 +126,7 @@ struct OperationRun {
         // Removal records do not count, because they are dropped when the room is needed.
         let held = body.header.elements.byteCount - body.header.removalByteCount
         // A sorted set has its members twice.
-        if held + body.header.ranking.byteCount + (head.kind == .sortedSet ? 2 : 1) * growth > limit {
-            return .tooManyBytes
-        }
-        return body.count + count > CollectionKind.maximumElementCount ? .tooManyElements : nil
+        return held + body.header.ranking.byteCount + (head.kind == .sortedSet ? 2 : 1) * growth > limit
     }
 
     /// Runs the operation; returns `nil` if it is malformed or does not apply to this kind of collection.
@@ -157,6 +158,7 @@ struct OperationRun {
         case .expire: return ExpiryOperation(self)?.expire(&editor)
         case .putExpiring: return ExpiryOperation(self)?.put(&editor)
         case .export:
+            guard editor.body.header.elements.byteCount <= resultLimit else { return excessResult }
             var result = CollectionResult()
             let flat = editor.body.flatForm
             result.append(flat.span)
@@ -175,7 +177,9 @@ struct OperationRun {
         guard editor.apply(effects) else { return nil }
         let time = head.first > 0 ? min(UInt64(head.first), WallTime.maximum.milliseconds) : now
         while let operand = cursor.readCounted() {
-            guard let run = OperationRun(operand, limit: limit, mayDiverge: mayDiverge, at: time),
+            guard
+                let run = OperationRun(
+                    operand, limit: limit, resultLimit: resultLimit, mayDiverge: mayDiverge, at: time),
                 run.head.kind == head.kind, !run.head.isTrial, run.head.code != .replace
             else { return nil }
             editor.beginNextOperation()
@@ -188,7 +192,7 @@ struct OperationRun {
                 return result
             }
             let byteCount = results.items.count + result.items.count + made.count
-            if !results.items.isEmpty, byteCount > min(limit, Self.trialsByteCount) { break }
+            if !results.items.isEmpty, byteCount > min(resultLimit, Self.trialsByteCount) { break }
             results.append(trial: result, effects: made)
         }
         return results.items.isEmpty ? nil : results

@@ -25,7 +25,11 @@ struct RangeOperation {
         let removesMembers = run.has(.removes) && editor.body.kind == .sortedSet
         var members: [UInt8] = []
         if removesMembers || !run.has(.countsOnly) {
-            var records = editor.body.records(ranks: ranks)
+            let byteLimit = run.has(.countsOnly) ? .max : run.resultLimit
+            guard byteLimit == .max || ranks.count <= CollectionKind.maximumElementCount else {
+                return CollectionResult(.tooManyElements)
+            }
+            var records = editor.body.records(ranks: ranks, byteLimit: byteLimit)
             if run.has(.reversed) { records.reverse() }
             for record in records {
                 if removesMembers { members.append(counted: record.member) }
@@ -33,6 +37,7 @@ struct RangeOperation {
                 result.append(view: record.member)
                 if run.has(.withValues) { result.append(view: record.rest) }
             }
+            guard result.items.count <= byteLimit else { return run.excessResult }
         }
         if removesMembers { editor.remove(members: members) } else if run.has(.removes) { editor.cut(ranks) }
         return result
