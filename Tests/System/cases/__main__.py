@@ -95,6 +95,7 @@ CASES = {
         hot_keys.hot_keys_of_near_cache,
         access.reloaded_users,
         access.ports_beside_password,
+        access.password_in_process_list,
         access.metrics_token,
         access.memcached_database,
         dead_clients.stuck_downloads,

@@ -3,6 +3,8 @@
 import hashlib
 import http.client
 import signal
+import socket
+import subprocess
 from contextlib import closing, suppress
 from http import HTTPStatus
 from pathlib import Path
@@ -76,6 +78,31 @@ def ports_beside_password(stage: Stage) -> None:
     )
     found = stage.client(stranger).call("GET", "session")
     stage.report(f"a second node finds {found!r}", holds=found is None)
+    flags = ["--resp-users-file", stage.temporary_file(ADMIN), "--seed-addrs", node.address]
+    checked = subprocess.run(
+        [stage.binaries / "gridcached", "check", *flags],
+        capture_output=True,
+        text=True,
+        timeout=30,
+        check=False,
+    )
+    stage.report(
+        f"seeds without a secret: status {checked.returncode}",
+        holds=checked.returncode != 0 and "network.secret_file" in checked.stderr + checked.stdout,
+    )
+
+
+def password_in_process_list(stage: Stage) -> None:
+    """The password in a URL that gridctl is given does not stay in the process list."""
+    listener = stage.enter_context(socket.create_server((LOOPBACK.client_ip, 0)))
+    listener.settimeout(30)
+    url = f"redis://app:hunter2@{LOOPBACK.client_ip}:{listener.getsockname()[1]}"
+    command = [str(stage.binaries / "gridctl"), "import", url, "--target", url.partition("@")[2]]
+    process = stage.enter_context(subprocess.Popen(command, stderr=subprocess.DEVNULL))
+    stage.callback(process.kill)
+    stage.enter_context(listener.accept()[0])
+    shown = Path(f"/proc/{process.pid}/cmdline").read_text()
+    stage.report(f"{shown.split(chr(0))[1:-1]}", holds="redis://" in shown and "hunter2" not in shown)
 
 
 def metrics_token(stage: Stage) -> None:
