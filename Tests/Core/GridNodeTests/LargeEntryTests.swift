@@ -209,6 +209,7 @@ struct LargeEntryTests {
 
         #expect(!wasSyncedEarly && cluster.replicas[3].isSynced(slot))
         #expect(addedCount(.hash, at: 3) == 4_000)
+        #expect(outbox.handoffProgress > 16)
     }
 
     @Test("An owner that is behind is sent the changes that it lacks")

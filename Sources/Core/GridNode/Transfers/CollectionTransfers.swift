@@ -49,6 +49,7 @@ struct CollectionTransfers: ~Copyable {
     {
         let key = try reader.readKey()
         let part = CollectionPart(ofKey: key.span, at: try .init(from: &reader), in: replica.store)
+        rpc.outbox(behind: message.link, in: replica.ownership)?.noteFetchedPart()
         rpc.reply(kind: DataKind.collectionPartAnswer, to: message.header.request, on: message.link, at: now)
         {
             part?.write(into: &$0)

@@ -528,6 +528,9 @@ package final class Outbox: Sendable {
     /// Grows whenever a handoff to the owner makes progress.
     package var handoffProgress: UInt64 { state.withLock { $0.handoffProgress } }
 
+    /// The owner has fetched a part of a large collection.
+    package func noteFetchedPart() { state.withLock { $0.handoffProgress += 1 } }
+
     /// Whether entries from slot comparisons wait, and no changed keys.
     package var holdsOnlySlots: Bool {
         state.withLock { $0.holdsOnlySlots }

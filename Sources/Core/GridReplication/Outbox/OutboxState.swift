@@ -67,8 +67,8 @@ struct OutboxState: Sendable {
     private var overflowed = SlotSet()
     /// When the owner last confirmed a batch.
     private(set) var confirmedAt = WallTime(milliseconds: 0)
-    /// Grows whenever a handoff makes progress: the owner turns out to have a slot, or confirms entries of one.
-    private(set) var handoffProgress: UInt64 = 0
+    /// Grows whenever a handoff makes progress: the owner turns out to have a slot, confirms entries of one, or fetches a part of a collection.
+    var handoffProgress: UInt64 = 0
     /// The invalidations of the member's near copies.
     var invalidations = InvalidationQueue()
     /// The slot that was sent in part.
