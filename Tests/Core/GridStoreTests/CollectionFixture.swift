@@ -105,6 +105,11 @@ extension ShardedStore {
         return entry
     }
 
+    /// The same, but with the elements that the owner would fetch for a reference.
+    func delivered(_ key: [UInt8], _ extent: CollectionExtent) -> SeenEntry? {
+        sent(key, extent).flatMap { CollectionExtent.isReference($0.stored.span) ? sent(key, .flat) : $0 }
+    }
+
     /// Sweeps until a round is complete.
     func sweepRound(at now: WallTime) {
         for _ in 0..<1_000 where sweep(budget: 64, at: now).didCompleteRound { return }

@@ -221,7 +221,7 @@ struct ExpiredFieldTests {
         #expect(try owners[0].operate(addition, key, version(3)).status == .tooManyBytes)
         #expect(try owners[0].operate(addition, key, version(1_000), at: end).number == 400)
 
-        let sent = try #require(owners[0].sent(key, .flat))
+        let sent = try #require(owners[0].delivered(key, .changes(since: version(2))))
         try owners[1].merge(sent.stored, key, sent.metadata, at: end)
         #expect(try owners[1].elements(key, of: .hash, at: end).count == 401)
     }

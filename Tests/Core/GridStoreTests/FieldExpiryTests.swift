@@ -18,8 +18,7 @@ struct FieldExpiryTests {
     private func send(from source: ShardedStore, to target: ShardedStore, _ extent: CollectionExtent = .whole)
         throws
     {
-        var sent = try #require(source.sent(key, extent))
-        if CollectionExtent.isReference(sent.stored.span) { sent = try #require(source.sent(key, .flat)) }
+        let sent = try #require(source.delivered(key, extent))
         try #require(try target.merge(sent.stored, key, sent.metadata) != .lacksBase)
     }
 

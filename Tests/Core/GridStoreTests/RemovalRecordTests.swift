@@ -9,8 +9,8 @@ private let kinds: [CollectionKind] = [.hash, .set, .sortedSet]
 @Suite("Removal records of collections")
 struct RemovalRecordTests {
     private let key = bytes("key")
-    private let primary = makeStore(shardCount: 1, maximumValueByteCount: 64 << 10)
-    private let other = makeStore(shardCount: 1, maximumValueByteCount: 64 << 10)
+    private let primary = makeStoreOfSmallCollections()
+    private let other = makeStoreOfSmallCollections()
 
     init() {
         for store in [primary, other] { CollectionEntries(of: store).note(hasPeers: true) }
@@ -24,8 +24,8 @@ struct RemovalRecordTests {
             let addition = try primary.operate(.adding(member(number), to: kind), key, version(2 * number))
             try #require(addition.status == .done, "step \(number)")
             try primary.operate(.removing(member(number - 10), from: kind), key, version(2 * number + 1))
-            let sent = try #require(
-                primary.sent(key, .changes(since: other.metadata(key)?.version ?? version(0))))
+            let base = other.metadata(key)?.version ?? version(0)
+            let sent = try #require(primary.delivered(key, .changes(since: base)))
             try #require(try other.merge(sent.stored, key, sent.metadata) == .applied, "step \(number)")
         }
 

@@ -68,10 +68,10 @@ struct CollectionCommandTests {
     @Test("A change beyond the limit on bytes is refused, and nothing of it is made")
     func limit() {
         let half = String(repeating: "x", count: 40_000)
-        client.command("RPUSH l \(half)")
+        let count = (0..<1_000).prefix { _ in client.command("RPUSH l \(half)").hasPrefix(":") }.count
 
         #expect(client.command("RPUSH l a \(half)").hasPrefix("-ERR "))
-        #expect(client.command("LLEN l") == ":1\r\n")
+        #expect(count > 0 && client.command("LLEN l") == ":\(count)\r\n")
     }
 
     // MARK: Scripts and transactions
