@@ -193,6 +193,51 @@ struct LargeCollectionTests {
         other.checkInvariants()
     }
 
+    @Test("A copy takes little more memory than its records", arguments: [CollectionKind.hash, .set, .list])
+    func compactCopy(kind: CollectionKind) throws {
+        try fill(kind, 0..<8_000)
+        let flat = try #require(primary.sent(key, .flat))
+
+        try other.merge(flat.stored, key, flat.metadata)
+
+        #expect(other.statistics.arenaByteCount < flat.stored.count * 3 / 2)
+    }
+
+    @Test("A long range of a sorted set is removed exactly, and stays removed at an owner that had it")
+    func longRange() throws {
+        let (primary, other) = (Self.make(memoryLimit: 16 << 20), Self.make(memoryLimit: 16 << 20))
+        let names = (0..<10_400).map { bytes("\(100_000 + $0)") }
+        for first in stride(from: 0, to: names.count, by: 400) {
+            let addition = CollectionOperation.adding(
+                Array(names[first..<first + 400]), to: .sortedSet, number: first / 4_000)
+            try primary.operate(addition, key, version(1))
+        }
+        let before = try #require(primary.sent(key, .flat))
+        try other.merge(before.stored, key, before.metadata)
+
+        let removal = CollectionOperation(
+            .range, of: .sortedSet, [.removes, .countsOnly], first: 100, second: -101)
+        #expect(try primary.operate(removal, key, version(2)).number == 10_200)
+        let after = try #require(primary.delivered(key, .changes(since: version(1))))
+        try other.merge(after.stored, key, after.metadata)
+
+        for store in [primary, other] {
+            let listing = CollectionOperation(.range, of: .sortedSet, second: -1)
+            #expect(try store.operate(listing, key).copiedItems == names.prefix(100) + names.suffix(100))
+            #expect(try store.operate(CollectionOperation(.count, of: .sortedSet), key).number == 200)
+            store.checkInvariants()
+        }
+    }
+
+    @Test("A node that may not evict reports a collection that is too large for it as a lack of memory")
+    func refusedCopy() throws {
+        try fill(.set, 0..<8_000)
+        let (reference, small) = (try #require(primary.sent(key)), Self.make(memoryLimit: 640 << 10))
+        small.setEvictionPolicy(.noEviction)
+
+        #expect(throws: StoreError.outOfMemory) { try small.merge(reference.stored, key, reference.metadata) }
+    }
+
     @Test("The expiries of fields are transferred")
     func fieldExpiries() throws {
         try fill(.hash, 0..<3_000)
@@ -253,7 +298,7 @@ struct LargeCollectionTests {
     @Test("Its flat form, as in a snapshot, is merged whole or refused", arguments: CollectionKind.allCases)
     func flat(kind: CollectionKind) throws {
         try fill(kind, 0..<4_000)
-        let (flat, small) = (try #require(primary.sent(key, .flat)), Self.make(memoryLimit: 512 << 10))
+        let (flat, small) = (try #require(primary.sent(key, .flat)), Self.make(memoryLimit: 320 << 10))
 
         #expect(throws: StoreError.self) { try other.merge(flat.stored.dropLast(), key, flat.metadata) }
         #expect(throws: StoreError.self) { try small.merge(flat.stored, key, flat.metadata) }
@@ -264,15 +309,15 @@ struct LargeCollectionTests {
     }
 
     @Test(
-        "A hash outlasts a flood of other keys while it is in use, within the memory limit",
+        "A list outlasts a flood of other keys while it is in use, within the memory limit",
         arguments: [true, false])
     func flood(isUsed: Bool) throws {
-        try fill(.hash, 0..<4_000)
+        try fill(.list, 0..<5_000)
 
         for number in 0..<4_000 {
             try primary.put(noise(byteCount: 1_500, seed: 1), bytes("\(number)"), version(2))
             _ = primary.get(bytes("\(number)"))
-            if isUsed { try primary.operate(CollectionOperation(.count, of: .hash), key) }
+            if isUsed { try primary.operate(CollectionOperation(.count, of: .list), key) }
         }
 
         #expect((primary.metadata(key) != nil) == isUsed)

@@ -106,4 +106,9 @@ def leaderboard(stage: Stage) -> None:
     last = cluster.join("last", stage.binaries)
     cluster.settle()
     cluster.kill(restored)
-    report_scores("after a crash, as soon as a new owner is synced", stage.client(last))
+    client = stage.client(last)
+    report_scores("after a crash, as soon as a new owner is synced", client)
+    start = time.monotonic()
+    client.expect(count - 1000, "ZREMRANGEBYRANK", "board", 0, -1001)
+    seconds = time.monotonic() - start
+    stage.report(f"a trim to 1,000 players takes {seconds * 1000:.0f} ms", holds=seconds < 0.5)

@@ -30,7 +30,7 @@ package final class CollectionAssembly {
                 forKey: key, of: kind, reserving: limits.reservedByteCount, in: store.memory.pool)
         else { throw .outOfMemory }
         (self.metadata, self.place, self.store) = (metadata, place, store)
-        (limit, hasExpiries) = (limits.mergedByteCount, header.hasExpiries)
+        (limit, hasExpiries) = (limits.mergedByteCount(of: kind), header.hasExpiries)
         var body = CollectionBody(kind, base: header.base, floor: header.floor, in: place.makeImage())
         body.header.hasExpiries = hasExpiries
         body.header.hasRanking = kind == .sortedSet || hasExpiries
@@ -98,16 +98,22 @@ package final class CollectionAssembly {
             return nil
         }
         (body.header.floor, body.header.inheritedExpiry) = (header.floor, header.inheritedExpiry)
-        var offset = max(start, header.byteCount)
+        var (offset, members) = (max(start, header.byteCount), [(hash: UInt64, offset: Int)]())
         while offset < min(flat.count, start + Self.stepByteCount) {
             guard let record = ElementRecord(in: flat, at: offset), record.isSound(in: body.kind, hasExpiries)
             else { return nil }
             if body.kind == .list {
                 body.insert(record.member, at: body.count)
             } else {
-                body.set(record.member, to: CollectionBody.Element(record, base: header.base, hasExpiries))
+                members.append((ElementRecord.hash(of: record.member), offset))
             }
             offset += record.byteCount
+        }
+        // In any other order they would leave pages half empty, and the copy would take more memory than its original.
+        members.sort { $0.hash < $1.hash }
+        for member in members {
+            guard let record = ElementRecord(in: flat, at: member.offset) else { return nil }
+            body.set(record.member, to: CollectionBody.Element(record, base: header.base, hasExpiries))
         }
         return offset
     }

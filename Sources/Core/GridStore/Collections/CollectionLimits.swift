@@ -26,8 +26,11 @@ struct CollectionLimits {
         return max(ordinaryByteCount, min(memoryByteCount / 5, keySpaceByteCount / 2, 768 << 20))
     }
 
-    /// How many bytes the elements may have after a merge, not counting the ranking.
-    var mergedByteCount: Int { max(messageByteCount, byteCount()) }
+    /// How many bytes the elements may have after a merge, not counting the ranking; the other owner may have more memory.
+    func mergedByteCount(of kind: CollectionKind) -> Int {
+        let factor = kind == .sortedSet || !allowsParts ? 1 : 2
+        return max(messageByteCount, min(factor * byteCount(), 960 << 20))
+    }
 
     /// A collection with more bytes of records is a ``GrowableEntry``; the second term bounds the number of mappings.
     var growableByteCount: Int {

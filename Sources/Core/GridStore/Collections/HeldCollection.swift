@@ -212,10 +212,12 @@ struct HeldCollection: ~Copyable {
                 !entry.isExpired(at: now)
             else { return try absorb(metadata, nil, in: &shard) }
         }
-        let limit = limits(in: shard).mergedByteCount
+        let limit = limits(in: shard).mergedByteCount(of: metadata.collectionKind ?? .sortedSet)
         guard byteCount > limit else { return isOfUse(metadata, in: shard) ? .lacksBase : .superseded }
         shard.table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
-        throw .valueTooLarge(byteCount: byteCount, maximumByteCount: limit)
+        // A node that may not evict has to report that its copy of the slot is incomplete.
+        throw shard.table.scope == .allKeys
+            ? .valueTooLarge(byteCount: byteCount, maximumByteCount: limit) : .outOfMemory
     }
 
     /// A state past its grace period supersedes nothing.
@@ -372,7 +374,7 @@ struct HeldCollection: ~Copyable {
         // Only a merge can exceed the limit. A collection that is too large to be replicated must not be kept.
         var failure: StoreError? = .valueTooLarge(
             byteCount: body.byteCount, maximumByteCount: limits.byteCount())
-        if body.header.elements.byteCount <= limits.mergedByteCount {
+        if body.header.elements.byteCount <= limits.mergedByteCount(of: kind) {
             let stored = key.withSpan { [pool = shard.table.pool] in
                 body.byteCount > limits.growableByteCount
                     ? body.makeGrowable(at: place, forKey: $0, limits, in: pool) : nil

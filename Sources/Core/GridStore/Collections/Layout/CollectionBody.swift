@@ -363,6 +363,27 @@ struct CollectionBody: ~Copyable {
             in: &memory)
     }
 
+    /// Drops the members of a sorted set with these ranks in one pass over all records, and leaves no removal records.
+    mutating func dropMembers(ranks: Range<Int>) {
+        let ends = [ranks.lowerBound, ranks.upperBound - 1].flatMap { records(ranks: $0..<$0 + 1) }
+        let (lowest, highest) = (ends[0].scoreRank, ends[1].scoreRank)
+        let (firstName, lastName) = (ends[0].member.copy, ends[1].member.copy)
+        var (elements, ranking) = (header.elements, header.ranking)
+        ByteView.lend(firstName.span) { first in
+            ByteView.lend(lastName.span) { last in
+                func isDropped(_ member: ByteView, _ score: UInt64) -> Bool {
+                    (score > lowest || score == lowest && !member.precedes(first))
+                        && (score < highest || score == highest && !last.precedes(member))
+                }
+                ranking.removeAll(in: memory) { isDropped($0.member, $0.scoreRank) }
+                elements.removeAll(in: memory) { record in
+                    score(of: element(of: record)).map { isDropped(record.member, $0) } ?? false
+                }
+            }
+        }
+        (header.elements, header.ranking) = (elements, ranking)
+    }
+
     // MARK: Lists
 
     /// The records of a list, or of a sorted set whose ranking is prepared, in their order.

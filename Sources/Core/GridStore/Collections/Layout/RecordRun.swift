@@ -271,7 +271,7 @@ struct RecordRun: BitwiseCopyable {
         }
     }
 
-    /// Removes the records that `isRemoved` names from a run by hash, in one pass over its pages.
+    /// Removes the records that `isRemoved` names, in one pass over its pages.
     mutating func removeAll(in memory: borrowing ImageMemory, where isRemoved: (ElementRecord) -> Bool) {
         var keptCount = 0
         for index in 0..<pages.count {
@@ -291,6 +291,7 @@ struct RecordRun: BitwiseCopyable {
             }
             (byteCount, liveCount) = (byteCount - (page.used - used), liveCount - removedLiveCount)
             (page.used, page.liveCount) = (used, page.liveCount - removedLiveCount)
+            if order == .score { page.key = ElementRecord(in: page.bytes(in: memory), at: 0)?.scoreRank ?? 0 }
             guard used > 0 || keptCount == 0 && index == pages.count - 1 else {
                 page.release(in: memory)
                 continue
@@ -318,6 +319,10 @@ struct RecordRun: BitwiseCopyable {
         if memory.isGrowable, order != .hash {
             if index == 0, added.lowerBound == 0 { middle = keys[min(1, keys.count - 1)] }
             if index == pages.count - 1, added.upperBound == lower.used { middle = keys[keys.count - 1] }
+        }
+        // Records come in the order of their hashes while a collection is assembled.
+        if memory.isGrowable, order == .hash, index == pages.count - 1, records.last?.key == keys.last {
+            middle = keys[keys.count * 7 / 8]
         }
         guard middle > keys[0] else { return }
         let movedByteCount = records.reduce(0) { $0 + ($1.key >= middle ? $1.byteCount : 0) }

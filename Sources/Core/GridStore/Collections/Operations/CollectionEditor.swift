@@ -91,6 +91,19 @@ struct CollectionEditor: ~Copyable {
         effects?.append(number: UInt64(indices.count))
     }
 
+    /// Whether ``drop(ranks:)`` is possible, and much quicker than removing so many members one by one.
+    func prefersDropping(_ count: Int) -> Bool {
+        body.memory.isGrowable && inverses == nil
+            && count > max(CollectionBody.maximumRemovalCount, body.count / 32)
+    }
+
+    /// Removes a range of a sorted set as if its removal records were dropped at once; the other owners have to fetch the rest anew.
+    mutating func drop(ranks: Range<Int>) {
+        body.dropMembers(ranks: ranks)
+        body.header.floor = max(body.floor, stamp)
+        (effects, hasChanged) = (nil, true)
+    }
+
     /// Makes the changes that effects describe; returns `false` at the first that does not fit the collection.
     mutating func apply(_ effects: ByteView) -> Bool {
         var cursor = ByteCursor(effects)

@@ -63,7 +63,8 @@ struct OperationRun {
         var (result, roomCount) = (CollectionResult(), 64)
         repeat {
             if wouldExceedLimit(editor.body) {
-                result = CollectionResult(.tooManyBytes, number: Int64(limit))
+                result = CollectionResult(
+                    .tooManyBytes, number: Int64(items.count > resultLimit ? resultLimit : limit))
             } else {
                 result = dispatch(&editor) ?? CollectionResult(.unknownOperation)
             }
@@ -116,6 +117,8 @@ struct OperationRun {
             .removeEqual, .replace, .expiries, .expire:
             return false
         }
+        // What is stored must fit a reply.
+        guard items.count <= resultLimit else { return true }
         // Each item takes at least one byte, so far from the limits the items need not be counted.
         if body.byteCount &+ 2 &* (1 &+ Self.recordOverhead) &* items.count <= limit { return false }
         var (cursor, itemCount) = (cursor, 0)
@@ -201,6 +204,7 @@ struct OperationRun {
     /// The elements all get the new stamp, and nothing older is left.
     private func replace(_ editor: inout CollectionEditor) -> CollectionResult? {
         guard let flat = firstItems.0, let source = CollectionBody(head.kind, flat: flat) else { return nil }
+        guard source.header.elements.byteCount <= resultLimit else { return excessResult }
         guard (source.byteCount - source.header.removalByteCount) * (head.kind == .sortedSet ? 2 : 1) <= limit
         else {
             return CollectionResult(.tooManyBytes, number: Int64(limit))

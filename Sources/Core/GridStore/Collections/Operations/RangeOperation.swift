@@ -22,7 +22,9 @@ struct RangeOperation {
         editor.body.prepareRanking()
         guard let ranks = ranks(in: editor.body) else { return nil }
         var result = CollectionResult(number: Int64(ranks.count))
-        let removesMembers = run.has(.removes) && editor.body.kind == .sortedSet
+        let isOfMembers = run.has(.removes) && editor.body.kind == .sortedSet
+        let drops = isOfMembers && editor.prefersDropping(ranks.count)
+        let removesMembers = isOfMembers && !drops
         var members: [UInt8] = []
         if removesMembers || !run.has(.countsOnly) {
             let byteLimit = run.has(.countsOnly) ? .max : run.resultLimit
@@ -39,7 +41,13 @@ struct RangeOperation {
             }
             guard result.items.count <= byteLimit else { return run.excessResult }
         }
-        if removesMembers { editor.remove(members: members) } else if run.has(.removes) { editor.cut(ranks) }
+        if drops {
+            editor.drop(ranks: ranks)
+        } else if removesMembers {
+            editor.remove(members: members)
+        } else if run.has(.removes) {
+            editor.cut(ranks)
+        }
         return result
     }
 
