@@ -101,8 +101,11 @@ struct ReplicationReceiver: ~Copyable {
             case .lacksBase:
                 if let sender, CollectionExtent.isReference(stored) {
                     replica.transfers.add(.init(key: [UInt8](copying: key), source: sender))
-                    isFetching = true
                 }
+                // The sender also repeats its patches until the collection is here.
+                isFetching =
+                    isFetching || CollectionExtent.isReference(stored)
+                    || metadata.isCollection && replica.transfers[[UInt8](copying: key)] != nil
                 return missing.append(Self.refusal(of: key, at: replica))
             // An entry that was dropped for the eviction stamp is still passed on.
             case .evicted: (outcome, hasDropped) = (.merged, true)
