@@ -97,7 +97,8 @@ def password_in_process_list(stage: Stage) -> None:
     listener = stage.enter_context(socket.create_server((LOOPBACK.client_ip, 0)))
     listener.settimeout(30)
     url = f"redis://app:hunter2@{LOOPBACK.client_ip}:{listener.getsockname()[1]}"
-    command = [str(stage.binaries / "gridctl"), "import", url, "--target", url.partition("@")[2]]
+    target = f"{LOOPBACK.client_ip}:{stage.cluster(1).nodes[0].port('resp')}"
+    command = [str(stage.binaries / "gridctl"), "import", url, "--target", target]
     process = stage.enter_context(subprocess.Popen(command, stderr=subprocess.DEVNULL))
     stage.callback(process.kill)
     stage.enter_context(listener.accept()[0])
