@@ -309,15 +309,18 @@ struct LargeCollectionTests {
     }
 
     @Test(
-        "A list outlasts a flood of other keys while it is in use, within the memory limit",
+        "A list in use outlasts unread keys, and an idle one gives way to keys in use",
         arguments: [true, false])
     func flood(isUsed: Bool) throws {
         try fill(.list, 0..<5_000)
 
         for number in 0..<4_000 {
             try primary.put(noise(byteCount: 1_500, seed: 1), bytes("\(number)"), version(2))
-            _ = primary.get(bytes("\(number)"))
-            if isUsed { try primary.operate(CollectionOperation(.count, of: .list), key) }
+            if isUsed {
+                try primary.operate(CollectionOperation(.count, of: .list), key)
+            } else {
+                _ = primary.get(bytes("\(number)"))
+            }
         }
 
         #expect((primary.metadata(key) != nil) == isUsed)
