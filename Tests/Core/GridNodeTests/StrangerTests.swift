@@ -106,7 +106,22 @@ struct StrangerTests {
         cluster.replicas[2].slots.advance(by: .announceLeaving)
 
         cluster.replicas[1].slots.advance(by: .beginLeaving)
-        #expect(cluster.answer(to: write(.all), at: 0) == applied)
+        // Until it has placed the slots without itself, it writes to the present owners, whose denial counts.
+        let operation = write(.all)
+        #expect(cluster.answer(to: operation, at: 0) == nil)
+
+        let old = cluster.replicas[1].ownership
+        let table = PlacementTable(
+            members: (0..<3).map { RingMember(id: identity($0).node, weight: $0 == 1 ? 0 : 1) },
+            configuration: PlacementConfiguration(virtualNodeCount: 64, replicaCount: 2))
+        let new = Ownership(
+            table: table, localIndex: 1, addresses: old.addresses, outboxes: old.outboxes,
+            former: old.table, ordering: old.table, capabilities: old.capabilities)
+        cluster.replicas[1].publish(new)
+        cluster.wire.run(1) { $0.ownershipChanged(to: new, at: $1, into: &$2) }
+        cluster.wire.advance(by: .milliseconds(100))
+
+        #expect(cluster.answer(to: operation, at: 0) == applied)
     }
 
     @Test("A member that has not joined yet has no view of its own, and counts as what others take it for")
