@@ -180,6 +180,28 @@ struct LargeEntryTests {
         #expect(cluster.leftovers == [0, 0, 0, 0])
     }
 
+    @Test("A diverged copy that had no room is refused for a while, and never confirmed")
+    func refusedTransfer() throws {
+        fill(.hash)
+        enlarge(.hash)
+        let (replica, wall) = (cluster.replicas[2], cluster.wire.moment(of: 2).wall)
+        let sent = cluster.replicas[0].answer(forKey: key.span, in: KeySlot(of: key.span), extent: .whole)
+        let reference = try #require(sent.form)
+        guard case .update(let update, _) = adding(9_000..<9_001, to: .hash) else { return }
+        _ = try replica.decide(update, at: wall)
+        func receipt(after delay: Duration) -> ReplicationReceipt {
+            replica.merge(
+                key: key.span, metadata: reference.metadata, stored: reference.bytes.span, at: wall + delay)
+        }
+        try #require(receipt(after: .zero) == .lacksBase)
+
+        EntryMerger(replica: replica).refuse(
+            reference.metadata.version, ofKey: key, because: .noRoom(neededByteCount: 2, limitInBytes: 1),
+            at: wall)
+
+        #expect([receipt(after: .zero), receipt(after: .seconds(11))] == [.refusedEntries, .lacksBase])
+    }
+
     @Test("A slot of several batches is not synced before its collection has been fetched")
     func handoff() throws {
         let slot = KeySlot(of: key.span)

@@ -107,7 +107,9 @@ extension ShardedStore {
 
     /// The same, but with the elements that the owner would fetch for a reference.
     func delivered(_ key: [UInt8], _ extent: CollectionExtent) -> SeenEntry? {
-        sent(key, extent).flatMap { CollectionExtent.isReference($0.stored.span) ? sent(key, .flat) : $0 }
+        sent(key, extent).flatMap {
+            CollectionExtent.isReference($0.metadata, $0.stored.span) ? sent(key, .flat) : $0
+        }
     }
 
     /// Sweeps until a round is complete.

@@ -309,18 +309,15 @@ struct LargeCollectionTests {
     }
 
     @Test(
-        "A list in use outlasts unread keys, and an idle one gives way to keys in use",
+        "A list in use outlasts other keys in use, and an idle one gives way to them",
         arguments: [true, false])
     func flood(isUsed: Bool) throws {
         try fill(.list, 0..<5_000)
 
-        for number in 0..<4_000 {
+        for number in 0..<12_000 {
             try primary.put(noise(byteCount: 1_500, seed: 1), bytes("\(number)"), version(2))
-            if isUsed {
-                try primary.operate(CollectionOperation(.count, of: .list), key)
-            } else {
-                _ = primary.get(bytes("\(number)"))
-            }
+            _ = primary.get(bytes("\(number)"))
+            if isUsed { try primary.operate(CollectionOperation(.count, of: .list), key) }
         }
 
         #expect((primary.metadata(key) != nil) == isUsed)

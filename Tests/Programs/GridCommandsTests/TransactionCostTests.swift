@@ -78,6 +78,10 @@ struct TransactionCostTests {
         for command in ["RENAME list other", "COPY list other"] {
             #expect(client.command(command).hasPrefix("-ERR"))
         }
+        for command in ["SET list 1 IFEQ 1", "DELIFEQ list 1", "BITOP NOT other list"] {
+            #expect(client.command(command).hasPrefix("-WRONGTYPE"))
+        }
+        #expect(client.command("MSETEX 2 list 1 other 1 NX") == ":0\r\n")
         #expect(client.transaction(["SET other 1", "RENAME list other"]).hasPrefix("-EXECABORT"))
         #expect([client.command("LLEN list"), client.command("EXISTS other")] == [":140\r\n", ":0\r\n"])
     }

@@ -35,6 +35,19 @@ final class RefusedReplicas: Sendable {
         replica.ownership.suspect(refused)
     }
 
+    /// The stamp up to which evictions do not keep an entry out.
+    ///
+    /// An entry that the policy never evicts must not be dropped because other keys of its slot were evicted.
+    func exclusion(
+        for metadata: EntryMetadata, in slot: KeySlot, atLeast excluded: HybridTimestamp, at replica: Replica
+    )
+        -> HybridTimestamp
+    {
+        let isPinned =
+            replica.store.evictionScope == .expiringKeys && metadata.expiry == nil && !metadata.isTombstone
+        return isPinned && !replica.slots.isIncomplete(slot) ? .maximum : excluded
+    }
+
     /// Merges into a store that cannot evict everything.
     @inline(never)
     func merge(
@@ -42,11 +55,10 @@ final class RefusedReplicas: Sendable {
         despiteEvictionsUpTo excluded: HybridTimestamp, into replica: Replica, at wall: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let (store, isIncomplete) = (replica.store, replica.slots.isIncomplete(slot))
-        // An entry that the policy never evicts must not be dropped because other keys of its slot were evicted.
-        let isPinned = store.evictionScope == .expiringKeys && metadata.expiry == nil && !metadata.isTombstone
         let outcome = try store.merge(
             stored, forKey: key, in: slot, metadata: metadata,
-            despiteEvictionsUpTo: isPinned && !isIncomplete ? .maximum : excluded, at: wall)
+            despiteEvictionsUpTo: exclusion(for: metadata, in: slot, atLeast: excluded, at: replica), at: wall
+        )
         // The store dropped the entry because it may be older than a refused one; report that to the sender as a refusal.
         if isIncomplete, outcome == .superseded, metadata.isLive(at: wall),
             store.metadata(forKey: key, in: slot) == nil, !store.isFlushed(metadata.version, ofKey: key)

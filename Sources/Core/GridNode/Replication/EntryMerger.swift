@@ -7,6 +7,9 @@ import GridVersioning
 
 /// Merges the entries of other members into this node's store, and tells what has become of each.
 struct EntryMerger {
+    /// How long a collection that had no room is not fetched again.
+    private static let refusalLifetime = Duration.seconds(10)
+
     let replica: Replica
 
     /// Merges one entry; a value that may be older than one evicted with a stamp after `excluded` is dropped, as the
@@ -40,8 +43,7 @@ struct EntryMerger {
                     stored, forKey: key, in: slot, metadata: metadata, despiteEvictionsUpTo: excluded,
                     at: wall)
             switch outcome {
-            case .lacksBase:
-                return isMergedAlready(metadata.version, ofKey: key, in: slot) ? .merged : .lacksBase
+            case .lacksBase: return receipt(forLacking: metadata.version, ofKey: key, in: slot, at: wall)
             case .alreadyHeld, .superseded:
                 replica.counters.count(.superseded)
                 if replica.store.hasEvicted(near: slot), excluded != .maximum, metadata.isLive(at: wall),
@@ -63,33 +65,41 @@ struct EntryMerger {
         let (key, version) = (order.key, assembly.metadata.version)
         let slot = KeySlot(of: key.span)
         if replica.changedKeys.isRecording { replica.changedKeys.note(key.span, stamped: version.timestamp) }
-        // An entry that the policy never evicts must not be dropped because other keys of its slot were evicted.
-        let isPinned = replica.store.evictionScope == .expiringKeys && assembly.metadata.expiry == nil
+        let excluded = replica.refusedReplicas.exclusion(
+            for: assembly.metadata, in: slot, atLeast: order.excluded, at: replica)
         do throws(StoreError) {
             let outcome = try CollectionEntries(of: replica.store).merge(
-                assembly, forKey: key.span, despiteEvictionsUpTo: isPinned ? .maximum : order.excluded,
-                at: wall)
-            replica.transfers.noteMerge(of: version, forKey: key)
+                assembly, forKey: key.span, despiteEvictionsUpTo: excluded, at: wall)
+            replica.transfers.note(.merged, of: version, forKey: key)
             guard outcome == .applied || outcome == .joined else { return }
             if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
             announce(outcome, of: version, forKey: key.span, in: slot, at: wall)
         } catch {
-            refuse(version, ofKey: key, because: error)
+            refuse(version, ofKey: key, because: error, at: wall)
         }
     }
 
     /// Gives up a collection that has no room here.
-    func refuse(_ version: Version, ofKey key: [UInt8], because error: StoreError) {
+    func refuse(_ version: Version, ofKey key: [UInt8], because error: StoreError, at wall: WallTime) {
         CollectionEntries(of: replica.store).refuse(version, ofKey: key.span)
-        replica.transfers.noteMerge(of: version, forKey: key)
+        replica.transfers.note(.refused(at: wall), of: version, forKey: key)
         noteRefusal(error, in: KeySlot(of: key.span))
     }
 
-    /// Whether the key has a newer state that has taken in the large collection of that version.
+    /// The receipt for a version that the store cannot take as it was sent, and that may have been fetched in parts since.
     @inline(never)
-    private func isMergedAlready(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot) -> Bool {
-        replica.transfers.hasMerged(version, forKey: [UInt8](copying: key))
-            && replica.store.metadata(forKey: key, in: slot).map { $0.version > version } == true
+    private func receipt(
+        forLacking version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime
+    )
+        -> ReplicationReceipt
+    {
+        switch replica.transfers.outcome(of: version, forKey: [UInt8](copying: key)) {
+        case .merged:
+            let held = replica.store.metadata(forKey: key, in: slot)
+            return held.map { $0.version > version } == true ? .merged : .lacksBase
+        case .refused(let time): return wall < time + Self.refusalLifetime ? .refusedEntries : .lacksBase
+        case nil: return .lacksBase
+        }
     }
 
     @inline(__always)

@@ -99,12 +99,12 @@ struct ReplicationReceiver: ~Copyable {
             switch outcome {
             case .merged: break
             case .lacksBase:
-                if let sender, CollectionExtent.isReference(stored) {
+                if let sender, CollectionExtent.isReference(metadata, stored) {
                     replica.transfers.add(.init(key: [UInt8](copying: key), source: sender))
                 }
                 // The sender also repeats its patches until the collection is here.
                 isFetching =
-                    isFetching || CollectionExtent.isReference(stored)
+                    isFetching || CollectionExtent.isReference(metadata, stored)
                     || metadata.isCollection && replica.transfers[[UInt8](copying: key)] != nil
                 return missing.append(Self.refusal(of: key, at: replica))
             // An entry that was dropped for the eviction stamp is still passed on.
@@ -137,7 +137,7 @@ struct ReplicationReceiver: ~Copyable {
             let isKept = replica.store.metadata(forKey: key, in: slot) != nil
             guard isKept || now.wall < metadata.version.timestamp.wall + relayLimit else { return }
             let isNew = held.map { $0 < metadata.version } ?? true
-            let isReference = metadata.isCollection && CollectionExtent.isReference(stored)
+            let isReference = CollectionExtent.isReference(metadata, stored)
             guard isKept || !isReference else { return }
             guard isPatch || isReference || isKept && stored.count > CollectionExtent.briefByteCount
             else { return relayed += relay.passOn(key, metadata, stored, isNew: isNew) }

@@ -88,7 +88,8 @@ struct CollectionTransfers: ~Copyable {
         do throws(StoreError) {
             try add(part, toTransferAt: index, at: now.wall)
         } catch {
-            EntryMerger(replica: replica).refuse(part.metadata.version, ofKey: key, because: error)
+            EntryMerger(replica: replica).refuse(
+                part.metadata.version, ofKey: key, because: error, at: now.wall)
             return end(key)
         }
         transfers[index].cursor = .init(version: part.metadata.version, position: part.next)

@@ -1,4 +1,5 @@
 private import GridCollections
+import GridDeterminism
 import GridIdentity
 import GridVersioning
 private import Synchronization
@@ -17,14 +18,21 @@ final class TransferRegistry: Sendable {
         fileprivate(set) var isClaimed = false
     }
 
+    /// How a transfer has ended. The store does not show that when it keeps a newer copy, or none.
+    enum Outcome: Equatable {
+        case merged
+        case refused(at: WallTime)
+    }
+
     private struct State {
         var orders: [Order] = []
-        var merged: [(key: [UInt8], version: Version)] = []
+        var outcomes: [(key: [UInt8], version: Version, outcome: Outcome)] = []
     }
 
     /// Further orders are dropped, because their senders repeat them.
     private static let maximumCounts = (background: 2, awaited: 32)
-    private static let maximumMergedCount = 64
+    /// A sender that asks after so many further transfers causes another one.
+    private static let maximumOutcomeCount = 64
 
     private let state = Locked(State())
     private let hasUnclaimed = Atomic(false)
@@ -77,12 +85,13 @@ final class TransferRegistry: Sendable {
         }
     }
 
-    /// Notes that a newer copy has taken in this version, which leaves no trace in the store if it has added nothing.
-    func noteMerge(of version: Version, forKey key: [UInt8]) {
-        state.withLock { $0.merged = $0.merged.suffix(Self.maximumMergedCount - 1) + [(key, version)] }
+    func note(_ outcome: Outcome, of version: Version, forKey key: [UInt8]) {
+        state.withLock {
+            $0.outcomes = $0.outcomes.suffix(Self.maximumOutcomeCount - 1) + [(key, version, outcome)]
+        }
     }
 
-    func hasMerged(_ version: Version, forKey key: [UInt8]) -> Bool {
-        state.withLock { $0.merged.contains { $0.version == version && $0.key == key } }
+    func outcome(of version: Version, forKey key: [UInt8]) -> Outcome? {
+        state.withLock { $0.outcomes.last { $0.version == version && $0.key == key }?.outcome }
     }
 }

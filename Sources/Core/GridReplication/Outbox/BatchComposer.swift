@@ -240,7 +240,7 @@ struct BatchComposer {
                 write(key, metadata, stored)
                 entryCount += 1
                 content.slotEntryCount += 1
-                if metadata.isCollection, CollectionExtent.isReference(stored) { hasReference = true }
+                if CollectionExtent.isReference(metadata, stored) { hasReference = true }
                 byteLimit -= BatchContent.entryOverheadByteCount
                 guard isHot else { return }
                 content.remarks.hotKeys.append([UInt8](copying: key))

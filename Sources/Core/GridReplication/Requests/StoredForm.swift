@@ -30,7 +30,7 @@ package struct StoredForm: Hashable, Sendable {
     package var isOutline: Bool { metadata.isCollection && bytes.isEmpty }
 
     /// Whether it stands for a collection that has to be fetched in parts.
-    package var isReference: Bool { metadata.isCollection && CollectionExtent.isReference(bytes.span) }
+    package var isReference: Bool { CollectionExtent.isReference(metadata, bytes.span) }
 
     package var label: EntryLabel? { metadata.isLabelled ? EntryLabel(beginning: bytes.span) : nil }
 

@@ -24,9 +24,10 @@ package enum CollectionExtent: Hashable, Sendable {
         !stored.isEmpty && stored[0] == CollectionForm.patch.rawValue
     }
 
-    /// Whether these bytes only stand for a collection, which has to be fetched in ``CollectionPart``s.
-    package static func isReference(_ stored: Span<UInt8>) -> Bool {
-        ByteView.lend(stored) { CollectionForm.referencedByteCount(in: $0) != nil }
+    /// Whether an entry only stands for a collection, which has to be fetched in ``CollectionPart``s.
+    @inline(__always)
+    package static func isReference(_ metadata: EntryMetadata, _ stored: Span<UInt8>) -> Bool {
+        metadata.isCollection && ByteView.lend(stored) { CollectionForm.referencedByteCount(in: $0) != nil }
     }
 }
 

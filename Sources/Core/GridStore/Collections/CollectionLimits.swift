@@ -11,7 +11,7 @@ struct CollectionLimits {
 
     @inline(__always)
     init(ofKey key: Span<UInt8>, _ settings: ShardSettings, _ keySpaces: KeySpaceLedger) {
-        messageByteCount = settings.maximumValueByteCount - 64
+        messageByteCount = Self.messageByteCount(settings)
         keySpaceByteCount = keySpaces.maximumValueByteCount(forKey: key)
         ordinaryByteCount = min(
             messageByteCount, min(settings.maximumEntryByteCount, keySpaceByteCount) / 4 * 3)
@@ -44,6 +44,9 @@ struct CollectionLimits {
     var journalByteCount: Int { min(messageByteCount / 4, 4 << 20) }
 
     private var allowsParts: Bool { Self.allowsParts(messageByteCount: messageByteCount) }
+
+    @inline(__always)
+    static func messageByteCount(_ settings: ShardSettings) -> Int { settings.maximumValueByteCount - 64 }
 
     /// With smaller messages the journal could not span the changes between two parts.
     static func allowsParts(messageByteCount: Int) -> Bool { messageByteCount >= 32 << 10 }

@@ -13,7 +13,7 @@ final class CollectionPolicy: Sendable {
 
     /// The most bytes of records that are merged at once, or that are sent in one message.
     func wholeByteLimit(_ settings: ShardSettings, forPeers: Bool = true) -> Int {
-        let message = settings.maximumValueByteCount - 64
+        let message = CollectionLimits.messageByteCount(settings)
         return !CollectionLimits.allowsParts(messageByteCount: message)
             ? .max : forPeers && !areTransferredInParts ? message : min(message / 8, 1 << 20)
     }

@@ -309,11 +309,11 @@ struct HeldCollection: ~Copyable {
             return .lacksBase
         }
         var editor = CollectionEditor(body, stamp: 0, notesEffects: false)
-        let journalLimit = limits(in: shard).journalByteCount
+        let journalLimit = editor.body.memory.isGrowable ? limits(in: shard).journalByteCount : nil
         let reached = ChangeJournal.visit(changes, since: entry.version) { change in
             editor.stamp = change.version.timestamp.packed
             guard editor.apply(change.effects) else { return false }
-            if _slowPath(editor.body.memory.isGrowable) { editor.body.enlargeJournal(upTo: journalLimit) }
+            if let journalLimit { editor.body.enlargeJournal(upTo: journalLimit) }
             note(change.effects, from: change.base, to: change.version, in: &editor.body)
             return true
         }

@@ -189,7 +189,8 @@ extension CollectionBody {
         target.store(header.floor.littleEndian, at: 9)
         var offset = header.inheritedExpiry.flatHeaderByteCount
         let pages = header.elements.pages
-        for index in 0..<pages.count where offset < target.capacity {
+        guard offset < target.capacity else { return }
+        for index in 0..<pages.count {
             target.write(pages.page(index, in: memory).bytes(in: memory), at: &offset)
         }
     }

@@ -155,8 +155,8 @@ enum BitCommands {
         guard operation != .not || sources.count == 1 else {
             throw CommandError("ERR BITOP NOT must be called with a single source key.")
         }
-        return OptimisticTransaction.ofOneCommand([target] + sources) { _ in
-            .proceed(sources.map { .orderedRead(key: $0) }) { answers, client throws(CommandError) in
+        return OptimisticTransaction.ofOneCommand([target] + sources) { client in
+            .proceed(sources.map { client.read($0) }) { answers, client throws(CommandError) in
                 guard answers.allSatisfy({ $0.entry?.kind == nil }) else { throw .wrongType }
                 let result = operation.combining(answers.map { $0.entry?.value ?? [] })
                 let update =

@@ -34,8 +34,8 @@ enum ConditionalCommands {
     private static func delete(
         _ key: [UInt8], if condition: ValueCondition?, wrongType: CommandError
     ) -> CommandOutcome {
-        OptimisticTransaction.ofOneCommand([key]) { _ in
-            .proceed([.orderedRead(key: key)]) { answers, client throws(CommandError) in
+        OptimisticTransaction.ofOneCommand([key]) { client in
+            .proceed([client.read(key)]) { answers, client throws(CommandError) in
                 if let entry = answers[0].entry {
                     guard entry.kind == nil else { throw wrongType }
                     guard let condition else {
@@ -84,8 +84,8 @@ enum ConditionalCommands {
         let writes = pairs.map { client.change(EntryUpdate(key: $0.key, rule, operand: $0.value)) }
         let storing = CommandOutcome.performAll(writes, then: .one)
         guard options.condition != .always else { return storing }
-        return OptimisticTransaction.ofOneCommand(pairs.map(\.key)) { _ in
-            .proceed(pairs.map { .orderedRead(key: $0.key) }) { answers, client in
+        return OptimisticTransaction.ofOneCommand(pairs.map(\.key), wholeKeyCount: 0) { client in
+            .proceed(pairs.map { client.read($0.key) }) { answers, client in
                 if answers.allSatisfy({ ($0.entry == nil) == (options.condition == .ifAbsent) }) {
                     return storing
                 }

@@ -33,7 +33,7 @@ extension CommandTable {
         let condition = options.valueConditionIndex.flatMap { ValueCondition(request, at: $0) }
         let reply = options.reply
         return OptimisticTransaction.ofOneCommand([update.key]) { client in
-            .proceed([.orderedRead(key: update.key)]) { answers, client throws(CommandError) in
+            .proceed([client.read(update.key)]) { answers, client throws(CommandError) in
                 guard answers[0].entry?.kind == nil else { throw .wrongType }
                 if try condition?.holds(for: answers[0].entry?.value) != false {
                     return .perform(client.change(update), then: reply)
