@@ -79,8 +79,6 @@ extension GridCache {
         public var abandonedCopyCount: UInt64 = 0
         /// Entries whose local replica was found to differ from another owner's.
         public var repairedEntryCount: UInt64 = 0
-        /// Slots sent whole, because a member of an older release could not compare them.
-        public var uncomparedSlotCount: UInt64 = 0
         /// What this member adds to its wall clock, because that is behind the clocks of the others.
         public var clockCorrection = Duration.zero
         /// Of 16,384 slots, how many this member owns.
@@ -185,7 +183,6 @@ extension GridCache.Statistics {
         slowedWriteCount = replica.slowedWriteCount
         abandonedCopyCount = replica.abandonedCopyCount
         repairedEntryCount = replica.repairedEntryCount
-        uncomparedSlotCount = replica.uncomparedSlotCount
         clockCorrection = cache.replica.clusterTime.correction
         ownedSlotCount = cache.replica.slots.ownedCount
         syncedSlotCount = cache.replica.slots.syncedCount

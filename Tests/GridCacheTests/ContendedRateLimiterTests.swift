@@ -1,35 +1,12 @@
 import GridCache
-import GridDriver
-import GridIdentity
-import GridLink
-import GridNode
-import GridPlacement
-import GridRuntime
 import Testing
 
 @Suite("Rate limits between threads and members", .timeLimit(.minutes(3)))
 struct ContendedRateLimiterTests {
-    /// Starts the only member that owns slots.
-    private func startPrimary(announcing capabilities: Capabilities) async throws -> GridCache {
-        let options = quickOptions()
-        var configuration = try options.completeConfiguration()
-        let own = configuration.node.identity
-        configuration.node.identity = LinkIdentity(
-            cluster: own.cluster, node: own.node, address: own.address, settings: own.settings,
-            capabilities: capabilities)
-        let driver = try NodeDriver(configuration) { _ in }
-        try driver.start()
-        let cache = GridCache(host: driver, options: options)
-        try await cache.waitUntilReady()
-        return cache
-    }
-
-    @Test(
-        "Refused requests take no permits, also at a primary that cannot check a limit",
-        arguments: [false, true])
-    func mixedCosts(isPrimaryOlder: Bool) async throws {
-        let primary = try await startPrimary(
-            announcing: .current.subtracting(isPrimaryOlder ? .counterBounds : []))
+    @Test("Refused requests take no permits")
+    func mixedCosts() async throws {
+        let primary = try GridCache(options: quickOptions())
+        try await primary.waitUntilReady()
         let guests = try (0..<2).map { _ in
             try GridCache(options: quickOptions { ($0.seeds, $0.weight) = ([primary.address], 0) })
         }
@@ -48,8 +25,7 @@ struct ContendedRateLimiterTests {
             return try await group.reduce(20, +)
         }
 
-        // At an older primary a request can meet an overshoot before its refund.
-        #expect(isPrimaryOlder ? (80...100).contains(granted) : granted == 100)
+        #expect(granted == 100)
         #expect(try await primary.get("%rate:1:r:k", as: String.self) == "\(granted)")
         #expect(try await limiters[1].acquire("k", cost: 21).remaining == 100 - granted)
         let raised = guests[0].rateLimiter("r", limit: 130, per: .seconds(3_600))

@@ -70,6 +70,7 @@ package struct Hello: Hashable, Sendable {
             guard provenNames.contains(claimed) else { throw .otherCertificate }
         }
         guard identity.cluster == local.cluster else { throw .otherCluster }
+        guard identity.capabilities.contains(.required) else { throw .unsupportedVersion }
         guard identity.node != local.node else { throw .sameNode }
         guard identity.settings == local.settings else { throw .otherSettings }
     }
@@ -85,7 +86,7 @@ package struct Hello: Hashable, Sendable {
         let node = try reader.readNodeID()
         let address = try reader.readNodeAddress()
         let settings = try SharedSettings(from: &reader)
-        // A hello of wire 1.0 ends here.
+        // A hello of wire 1.0 ends here, and is read so that its refusal names the right reason.
         let capabilities = reader.remainingByteCount > 0 ? try reader.readVariableInteger() : 0
         let identity = LinkIdentity(
             cluster: cluster, node: node, address: address, settings: settings,
@@ -96,9 +97,10 @@ package struct Hello: Hashable, Sendable {
 
 /// Why a connection between two nodes was turned down; neither side's state has changed.
 ///
-/// A node tests the reasons in the order 1, 4, 6, 2, 3, 5; an unreadable version is reason 4.
+/// A node tests the reasons in the order 1 (the major version), 4, 6, 2, 1 (the capabilities), 3, 5; an unreadable version is
+/// reason 4.
 package enum LinkRefusal: UInt8, Error, Hashable, Sendable, CaseIterable {
-    /// The two nodes speak different major versions of the protocol.
+    /// The two nodes speak different major versions of the protocol, or one lacks a ``GridIdentity/Capabilities/required`` capability.
     case unsupportedVersion = 1
     /// The two nodes belong to clusters of different names.
     case otherCluster = 2
@@ -110,4 +112,8 @@ package enum LinkRefusal: UInt8, Error, Hashable, Sendable, CaseIterable {
     case otherSettings = 5
     /// The certificate of one node does not match the name that the node claims.
     case otherCertificate = 6
+
+    /// What an operator does about ``unsupportedVersion``.
+    package static let upgradePath =
+        "upgrade every member to 0.5.0 first, or save a snapshot and start a new cluster from it"
 }

@@ -43,5 +43,5 @@ package struct ProtocolVersion: Hashable, Sendable {
     }
 
     /// What this code speaks.
-    package static let current = ProtocolVersion(major: 1, minor: 1)
+    package static let current = ProtocolVersion(major: 1, minor: 2)
 }

@@ -131,12 +131,12 @@ package struct LinkTable: ~Copyable, Sendable {
         _ payload: (inout WireWriter) -> Void
     ) -> Bool {
         enum Result { case refused, taken(becameDue: Bool, needsWatching: Bool) }
-        let (configuration, own) = (configuration, local.capabilities)
+        let configuration = configuration
         let result = links.update(id.key) { link -> Result in
             guard link.waitingByteCount < link.limit(of: purpose, configuration) else { return .refused }
             let becameDue = purpose != .delayedAnswer && !exchange(&link.isDue, with: true)
             let byteCount = link.output.writeFrame(kind: kind, payload)
-            if case .bulk(let window) = purpose, link.capabilities.intersection(own).contains(.fragments) {
+            if case .bulk(let window) = purpose, link.phase.isEstablished {
                 link.bulk.divert(from: &link.output, frameByteCount: byteCount, window: window)
             }
             if let now { link.noteMessage(at: now) }

@@ -597,7 +597,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             try copyLeases.serveInvalidations(&reader, from: links.peer(of: link), at: now.instant)
         case DataKind.renewal: try copyLeases.serveRenewal(message, &reader, over: &rpc, at: now.instant)
         case DataKind.recall: try copyLeases.serveRecall(message, &reader, over: &rpc, at: now)
-        case DataKind.forwardedRequest, DataKind.update, DataKind.transaction:
+        case DataKind.forwardedRequest:
             try writes.serveForwardedRequest(
                 message, &reader, tracedBy: trace, unless: overload, over: &rpc, at: now)
         case DataKind.replicaQuery: try writes.serveReplicaQuery(message, &reader, over: &rpc, at: now)
@@ -625,7 +625,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case DataKind.compare: try responder.serveQuestions(message, &reader, over: rpc, at: now)
         case DataKind.discard: try responder.serveDiscards(message, &reader, over: rpc)
         case DataKind.request: try responder.serveRequests(message, &reader, over: &rpc)
-        case DataKind.messages, DataKind.publish, DataKind.publishToShard:
+        case DataKind.messages:
             try MessageReceiver(replica: replica, configuration: configuration)
                 .serve(message, &reader, over: &rpc, at: now)
         case DataKind.hotKeys: try hotKeys.serve(message, &reader, over: &rpc, at: now)

@@ -10,7 +10,7 @@ struct JointWrite: Sendable {
 
     /// Makes unconditional updates; with the concern `local` each by itself, because that waits for no other member.
     func make(_ updates: [EntryUpdate]) async throws(GridCacheError) {
-        guard updates.count > 1, concern != .local, let joining = SlotJoining(at: cache.replica) else {
+        guard updates.count > 1, concern != .local else {
             return try await updates.concurrentWrite(at: cache) { (update) throws(GridCacheError) in
                 _ = try await cache.write(update, concern, within: limit())
             }
@@ -27,7 +27,7 @@ struct JointWrite: Sendable {
         // As for a single change, loads of the keys end now, and so do those that begin meanwhile.
         for update in updates { cache.changeAttempts.noteChange(of: update.key) }
         defer { for update in updates { cache.changeAttempts.noteChange(of: update.key) } }
-        switch try await outcome(of: transaction, joining: joining) {
+        switch try await outcome(of: transaction) {
         case .decided(let answers?):
             for case .failed(let failure) in answers { throw GridCacheError(failure) }
         case .refused(let failure): throw GridCacheError(failure)
@@ -36,7 +36,7 @@ struct JointWrite: Sendable {
         }
     }
 
-    private func outcome(of transaction: SlotTransaction, joining: SlotJoining)
+    private func outcome(of transaction: SlotTransaction)
         async throws(GridCacheError) -> CrossSlotTransaction.Outcome
     {
         let (replica, slots) = (cache.replica, transaction.slots)
@@ -52,7 +52,7 @@ struct JointWrite: Sendable {
         let parts = CrossSlotTransaction(
             requiring: [], steps: transaction.steps, holder: replica.locks.makeHolder(),
             concern: concern.core,
-            joining: joining)
+            joining: SlotJoining(at: replica))
         return try await cache.sender.perform(parts, within: limit())
     }
 }

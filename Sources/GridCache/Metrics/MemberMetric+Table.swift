@@ -205,10 +205,6 @@ extension MemberMetric {
             "Entries whose local replica was found to differ from another owner's."
         ) { .count($0.cache.repairedEntryCount) },
         MemberMetric(
-            .counter, "gridcache_uncompared_slots_total",
-            "Slots sent whole, because a member of an older release could not compare them."
-        ) { .count($0.cache.uncomparedSlotCount) },
-        MemberMetric(
             .gauge, "gridcache_replication_queue_length", by: "peer",
             "Changes, and slots to hand off or compare, queued for a peer."
         ) { $0.cache.peers.map { ($0.memberName, .count($0.waitingCount)) } },

@@ -196,7 +196,7 @@ package final class RESPServer: ClientPort {
         var status = ClientReport.Status()
         status.address = administration.node.replica.clients.address
         (status.sentinelPort, status.replicaPort) = (sentinelAddress?.port ?? 0, replicaAddress?.port ?? 0)
-        (status.dataPort, status.keepsAssignments) = (sentinelDataAddress?.port ?? 0, true)
+        status.dataPort = sentinelDataAddress?.port ?? 0
         if configuration.session.isCluster { status.seniority = ClientReport.Seniority() }
         administration.sentinel.start()
         administration.exchange.start(with: status) { [weak administration] in

@@ -159,7 +159,7 @@ struct Daemon {
             case .started, .ready, .changed, .clockCorrected, .keptOut, .refused, .distrusted, .foreign,
                 .crowded,
                 .notAccepted, .misaddressed,
-                .traced, .troubled, .unfinished, .lacksCopies, .uncompared, .snapshot:
+                .traced, .troubled, .unfinished, .lacksCopies, .snapshot:
                 eventLog.write(reported)
             }
             if case .ready(let count) = reported, count < options.minimumInitialMemberCount {

@@ -130,10 +130,6 @@ struct Diagnosis {
             + Self.finding(
                 "members", "No reply from", asked.filter { $0["status"].text == "silent" },
                 "Check their hosts and the network; nothing else was checked for them.")
-            + Self.finding(
-                "versions", "On 0.3.0 or earlier",
-                asked.filter { $0["status"].text != "silent" && $0["can_take_over"].text.isEmpty },
-                "Finish the upgrade; little was checked for them.")
         guard absent.isEmpty, load["sync"]["is_new"].text != "true",
             let obstacle = load["sync"]["obstacles"].items.first
         else { return absent }

@@ -1,7 +1,7 @@
 import GridDocument
 
 extension DocumentNode {
-    /// The field of a map; an older node may not have it, and then it is empty.
+    /// The field of a map; it is empty if the map lacks it.
     subscript(key: String) -> DocumentNode {
         guard case .map(let fields) = content, let field = fields.first(where: { $0.key == key }) else {
             return DocumentNode(.scalar("", isQuoted: false), at: position)

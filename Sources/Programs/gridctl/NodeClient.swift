@@ -13,14 +13,6 @@ struct NodeClient: Equatable {
     let token: String?
     var timeout = Duration.seconds(10)
 
-    /// The figures of all members, or only its own from a node of 0.2.0 or earlier.
-    func clusterLoad() throws(CommandProblem) -> DocumentNode {
-        if let load = try? document("/v1/load") { return load }
-        let own = try document("/v1/stats")
-        return DocumentNode(
-            .map([DocumentField(key: "total", keyPosition: own.position, value: own)]), at: own.position)
-    }
-
     /// Sends a request, and returns the body of the response.
     ///
     /// - Throws: a problem that explains why the node did not answer or returned an error.

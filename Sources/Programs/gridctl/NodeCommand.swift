@@ -68,7 +68,7 @@ struct NodeCommand: Equatable {
         let text =
             switch question {
             case .status:
-                NodeReport.status(of: answer, try client.clusterLoad(), hasColours: hasColours)
+                NodeReport.status(of: answer, try client.document("/v1/load"), hasColours: hasColours)
             case .members: NodeReport.members(of: answer).text(hasColours: hasColours)
             case .ring: NodeReport.ring(of: answer)
             case .statistics: NodeReport.statistics(of: answer)
@@ -81,7 +81,8 @@ struct NodeCommand: Equatable {
 
     /// Runs `gridctl doctor`, which fails if it finds any problem.
     func diagnose() throws(CommandProblem) -> CommandResult {
-        let diagnosis = Diagnosis(cluster: try client.document("/v1/cluster"), load: try client.clusterLoad())
+        let diagnosis = Diagnosis(
+            cluster: try client.document("/v1/cluster"), load: try client.document("/v1/load"))
         return CommandResult(
             text: wantsJSON ? String(diagnosis.document.jsonText.dropLast()) : diagnosis.text,
             isSuccess: diagnosis.findings.isEmpty)

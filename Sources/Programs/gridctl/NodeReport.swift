@@ -115,20 +115,18 @@ enum NodeReport {
         let (members, copies) = (report["remaining_members"].count, report["remaining_copies"].count)
         let seconds = report["estimated_leave_seconds"].count
         return "safe to stop \(name): \(members) other members keep \(copies) replicas of each key"
-            // Nodes up to 0.3.0 give no estimate.
             + (seconds > 0 ? "\nthe handoff will take about \(seconds) s" : "")
     }
 
     static func hotKeys(of statistics: DocumentNode, limit: Int = .max) -> String {
         var table = TextTable("Reads", "Key", "Sampled")
         for key in statistics["hot_keys"].items.prefix(limit) {
-            // Nodes before 0.3.0 do not report the sample.
             let size = key["sample_size"].count
             table.append(
                 percent(key["share_per_thousand"].count, of: 1_000),
                 key["key"].text.quotedForMessage
                     + (key["key_space"].count > 0 ? " in database \(key["key_space"].count)" : ""),
-                size > 0 ? "\(key["sampled_reads"].count) of \(size)" : "-")
+                "\(key["sampled_reads"].count) of \(size)")
         }
         return table.text()
     }

@@ -62,7 +62,7 @@ struct TopCommand {
                 if let latestLoad, !Self.isLoadDue(atPicture: number, intervalInSeconds: interval) {
                     load = latestLoad
                 } else {
-                    load = try client.clusterLoad()
+                    load = try client.document("/v1/load")
                 }
                 draw(Self.picture(of: cluster, load, numbers, since: former, hasColours: hasColours))
                 former = numbers

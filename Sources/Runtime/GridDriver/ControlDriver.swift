@@ -44,7 +44,6 @@ final class ControlDriver: @unchecked Sendable {
     private var wasStarted = false
     private var isClockBehind = false
     private var lacksCopies = false
-    private var uncomparedSlotCount: UInt64 = 0
     private var listener: (any PeerListener)?
     private var reviewTimer: LoopTimer?
     private var pulseTimer: LoopTimer?
@@ -424,8 +423,5 @@ final class ControlDriver: @unchecked Sendable {
             lacksCopies.toggle()
             observer(.lacksCopies(lacksCopies))
         }
-        let count = replica.statistics.uncomparedSlotCount
-        if count > uncomparedSlotCount { observer(.uncompared(slotCount: count - uncomparedSlotCount)) }
-        uncomparedSlotCount = count
     }
 }

@@ -32,8 +32,6 @@ package enum NodeEvent: Hashable, Sendable {
     case unfinished(UnfinishedHandoff)
     /// The node has begun to refuse replicas because it is full and may not evict (`true`), or has all of them again (`false`).
     case lacksCopies(Bool)
-    /// This many slots were sent whole since the last report, because a member of an older release could not compare them.
-    case uncompared(slotCount: UInt64)
     /// The wall clock is behind the cluster's, so the node adds this correction; zero means that the clock has caught up.
     case clockCorrected(by: Duration)
     /// The node stays unready instead of founding a cluster, because a seed refuses it.

@@ -116,7 +116,7 @@ struct Refill {
             guard let round = await board.poll(), syncStatus.isCurrent else {
                 return restart(under: syncStatus)
             }
-            if round.isUnanimous({ $0.standing?.refillStep ?? .none >= step }) { return true }
+            if round.isUnanimous({ $0.standing.refillStep >= step }) { return true }
             guard !round.answered.contains(where: { Self.lacks(base, $0) }) else { break }
             if round.isUnanimous({ _ in true }) { heardAt = host.now.instant }
             guard host.now.instant.elapsed(since: heardAt) < Self.timeout else { break }
@@ -132,8 +132,8 @@ struct Refill {
     }
 
     private static func lacks(_ base: BaseSnapshot, _ report: SnapshotReport) -> Bool {
-        report.phase >= .serving && report.standing?.base?.id != base.id
-            && report.standing?.refillStep != .filledReplicas
+        report.phase >= .serving && report.standing.base?.id != base.id
+            && report.standing.refillStep != .filledReplicas
     }
 
     private static func failure(of base: BaseSnapshot, _ reason: String) -> SnapshotError {

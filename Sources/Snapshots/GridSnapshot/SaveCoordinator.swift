@@ -74,7 +74,7 @@ struct SaveCoordinator: Sendable {
         let inherited = try await inheritance(for: id)
         let parents = Set(round.answered.compactMap(\.parent)).sorted()
         let mayLack = round.answered.contains {
-            $0.standing?.mayLack == true || $0.standing?.base?.needsRefill == true
+            $0.standing.mayLack || $0.standing.base?.needsRefill == true
         }
         // Each read is retried separately, because a busy store seldom answers the reads for all members in a row.
         var (shares, ancestors) = ([SnapshotManifest](), [Snapshot]())

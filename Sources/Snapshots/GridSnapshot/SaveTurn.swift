@@ -72,7 +72,7 @@ struct SaveTurn: Sendable {
         after round: SnapshotBoard.Round, until deadline: Instant? = nil
     ) async throws(SnapshotError) -> SnapshotEvent.Summary? {
         guard round.intent == wish, round.isUnanimous({ $0.phase.mayWriteShare && $0.isSynced }),
-            round.reports.firstIndex(where: { $0?.standing?.intent == wish }) == round.syncStatus.position,
+            round.reports.firstIndex(where: { $0?.standing.intent == wish }) == round.syncStatus.position,
             board.update({ $0.take(intent) })
         else { return nil }
         defer { board.update { $0.withdraw(intent) } }

@@ -88,7 +88,7 @@ struct ShutdownSave {
         }
         let standings = round.reports.compactMap(\.?.standing)
         let room = round.answered.filter { $0.phase <= .serving }.reduce(0) {
-            $0 + ($1.standing?.limitInBytes ?? 0)
+            $0 + $1.standing.limitInBytes
         }
         // If every member owns every slot, the handoff adds nothing to the others, so no base is needed.
         guard standings.count == round.reports.count, round.base == nil, round.syncStatus.ownedSlots != .all,

@@ -59,11 +59,11 @@ final class SnapshotBoard: Sendable {
 
         var answered: [SnapshotReport] { reports.compactMap { $0 } }
 
-        var intent: SnapshotStanding.Intent { answered.compactMap(\.standing?.intent).max() ?? .none }
+        var intent: SnapshotStanding.Intent { answered.map(\.standing.intent).max() ?? .none }
 
         /// The base, if it is saved and all hosts have recorded the changes since.
         var base: BaseSnapshot? {
-            let bases = reports.map { $0?.standing?.base }
+            let bases = reports.map { $0?.standing.base }
             guard let base = bases.first ?? nil, bases.allSatisfy({ $0?.id == base.id }) else { return nil }
             return bases.contains { $0?.isSaved == true } ? base : nil
         }
@@ -137,12 +137,14 @@ final class SnapshotBoard: Sendable {
 
     /// Asks all hosts for their reports; `nil` when this member owns no slots, or the query fails.
     func poll(_ request: SnapshotRequest = .nothing) async -> Round? {
-        var round = await ask(request)
-        // A member's capabilities may be unknown until there is a connection to it, so connect with another query and ask again.
-        if round?.outsiders.isEmpty == false, await host.findings(of: .syncStatus) != nil {
-            round = await ask(request)
-        }
-        return round
+        guard let syncStatus = SlotSyncStatus(of: host.replica),
+            let replies = await host.findings(of: .snapshots(request.bytes))?.snapshotReplies
+        else { return nil }
+        let answers = syncStatus.hosts.map { member in replies.first { $0.node == member }?.bytes }
+        let reports = answers.map { $0.flatMap(SnapshotReport.init) }
+        let outsiders = syncStatus.hosts.indices.filter { answers[$0] != nil && reports[$0] == nil }
+        return Round(
+            syncStatus: syncStatus, reports: reports, outsiders: outsiders.map { syncStatus.hosts[$0] })
     }
 
     func note(latest id: SnapshotID?) {
@@ -218,16 +220,5 @@ final class SnapshotBoard: Sendable {
         return SnapshotID(
             after: known.compactMap { $0 }.max(), at: replica.clock.stamp(at: host.now.wall).wall,
             ofCluster: cluster, writer: hash.value)
-    }
-
-    private func ask(_ request: SnapshotRequest) async -> Round? {
-        guard let syncStatus = SlotSyncStatus(of: host.replica),
-            let replies = await host.findings(of: .snapshots(request.bytes))?.snapshotReplies
-        else { return nil }
-        let answers = syncStatus.hosts.map { member in replies.first { $0.node == member }?.bytes }
-        let reports = answers.map { $0.flatMap(SnapshotReport.init) }
-        let outsiders = syncStatus.hosts.indices.filter { answers[$0] != nil && reports[$0] == nil }
-        return Round(
-            syncStatus: syncStatus, reports: reports, outsiders: outsiders.map { syncStatus.hosts[$0] })
     }
 }

@@ -20,7 +20,7 @@ import GridWire
 ///       u8      0 writing, 1 written, 2 failed
 ///       count   bytes written
 ///       text    reason for a failure
-///     a SnapshotStanding, unless the member runs 0.2.0
+///     a SnapshotStanding
 struct SnapshotReport: Hashable, Sendable {
     /// The member's phase; the raw values are part of the protocol.
     ///
@@ -70,11 +70,10 @@ struct SnapshotReport: Hashable, Sendable {
     var latestID: SnapshotID?
     var provenance: SnapshotHooks.Provenance?
     var share: Share?
-    /// `nil` for a member of release 0.2.0.
-    var standing: SnapshotStanding?
+    var standing = SnapshotStanding()
 
     /// The snapshot that the member's entries come from.
-    var parent: SnapshotID? { standing.map(\.parent) ?? latestID }
+    var parent: SnapshotID? { standing.parent }
 
     var bytes: [UInt8] {
         var writer = WireWriter()
@@ -90,7 +89,7 @@ struct SnapshotReport: Hashable, Sendable {
             // A scalar has four bytes at most.
             writer.writeText(String(share.problem.unicodeScalars.prefix(Self.maximumProblemByteCount / 4)))
         }
-        standing?.write(to: &writer)
+        standing.write(to: &writer)
         return writer.takeBytes()
     }
 }
@@ -121,7 +120,7 @@ extension SnapshotReport {
                     writtenByteCount: try reader.readCount(of: "written bytes", maximum: 1 << 46),
                     problem: try reader.readText("problem", maximumByteCount: Self.maximumProblemByteCount))
             }
-            if reader.remainingByteCount > 0 { standing = try SnapshotStanding(from: &reader) }
+            standing = try SnapshotStanding(from: &reader)
         } catch {
             return nil
         }

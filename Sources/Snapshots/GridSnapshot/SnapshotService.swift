@@ -221,7 +221,7 @@ package final class SnapshotService: Sendable {
         case .nothing: break
         case .measure:
             var report = board.report
-            report.standing?.usedByteCount = host.replica.store.statistics.accountedByteCount
+            report.standing.usedByteCount = host.replica.store.statistics.accountedByteCount
             return report.bytes
         case .note(let id, let keepsBase):
             board.note(latest: id)

@@ -149,17 +149,17 @@ struct StartupRestore {
     private func join(_ round: SnapshotBoard.Round) -> Bool {
         let serving = round.answered.filter { $0.phase >= .serving }
         return open(ifPlacedAs: nil) {
-            let mayLack = serving.contains { $0.standing?.mayLack == true }
+            let mayLack = serving.contains { $0.standing.mayLack }
             board.snapshotOrigin.descend(
                 from: serving.compactMap(\.parent).max(), mayLack: mayLack, among: round.syncStatus.hosts)
-            board.snapshotOrigin.adopt(serving.compactMap(\.standing?.base).max { $0.id < $1.id })
+            board.snapshotOrigin.adopt(serving.compactMap(\.standing.base).max { $0.id < $1.id })
         }
     }
 
     /// Starts to serve as a member of a new cluster, all of whose members have restored.
     private func found(_ round: SnapshotBoard.Round) -> Bool {
         let (syncStatus, mayLack) = (
-            round.syncStatus, round.answered.contains { $0.standing?.mayLack == true }
+            round.syncStatus, round.answered.contains { $0.standing.mayLack }
         )
         let whole = restore.flatMap { restore in
             round.isUnanimous { $0.parent == restore.snapshot.id } ? restore.snapshot : nil

@@ -16,9 +16,9 @@ struct InboundHandshakeTests {
         let said: [UInt8] =
             switch refusal {
             case .malformedHello: []
-            case .unsupportedVersion, .sameNode, .otherCertificate: [0, 1, 0, 1]
-            case .otherCluster: [0, 1, 0, 1, 4] + Array("grid".utf8)
-            case .otherSettings: [0, 1, 0, 1, 3, 1, 2, 3, 4, 5, 6]
+            case .unsupportedVersion, .sameNode, .otherCertificate: [0, 1, 0, 2]
+            case .otherCluster: [0, 1, 0, 2, 4] + Array("grid".utf8)
+            case .otherSettings: [0, 1, 0, 2, 3, 1, 2, 3, 4, 5, 6]
             }
         let frame = Frame(kind: HandshakeKind.refusal, payload: [refusal.rawValue] + said)
         #expect(reply == frame.bytes)
@@ -35,13 +35,21 @@ struct InboundHandshakeTests {
         #expect(peer.remainder.isEmpty)
     }
 
-    @Test("A member of wire 1.0 is accepted, and has no capabilities")
-    func firstVersion() {
-        guard case .accepted(let peer) = outcome(of: helloBytes(minor: 0)) else {
-            Issue.record("the hello was not accepted")
-            return
+    @Test("A member is accepted only with all capabilities of the previous release")
+    func requiredCapabilities() {
+        func refusal(announcing capabilities: Capabilities) -> LinkRefusal? {
+            var writer = WireWriter()
+            writer.writeVariableInteger(capabilities.rawValue)
+            let payload = helloPayload(minor: 0, appended: writer.takeBytes())
+            return self.refusal(of: Frame(kind: HandshakeKind.hello, payload: payload).bytes)
         }
-        #expect(peer.hello.identity.capabilities == [])
+
+        #expect(self.refusal(of: helloBytes(minor: 0)) == .unsupportedVersion)
+        #expect(refusal(announcing: .required) == nil)
+        for bit in 0..<36 where bit != 8 {
+            let lacking = Capabilities.current.subtracting(Capabilities(rawValue: 1 << bit))
+            #expect(refusal(announcing: lacking) == .unsupportedVersion)
+        }
     }
 
     @Test("What follows the hello is kept")

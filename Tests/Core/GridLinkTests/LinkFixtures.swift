@@ -62,7 +62,7 @@ struct Frame: Hashable {
 
 /// The payload of a hello, field by field, so that tests can write what the code never would.
 func helloPayload(
-    major: UInt16 = 1, minor: UInt16 = 1, cluster: String = "grid", lane: UInt8 = 2,
+    major: UInt16 = 1, minor: UInt16 = 2, cluster: String = "grid", lane: UInt8 = 2,
     node: NodeID = NodeID(name: "node-2", epoch: 1), port: UInt16 = 2,
     settings: SharedSettings = commonSettings, appended: [UInt8] = []
 ) -> [UInt8] {
@@ -82,7 +82,7 @@ func helloPayload(
 }
 
 func helloBytes(
-    major: UInt16 = 1, minor: UInt16 = 1, cluster: String = "grid", lane: UInt8 = 2,
+    major: UInt16 = 1, minor: UInt16 = 2, cluster: String = "grid", lane: UInt8 = 2,
     node: NodeID = NodeID(name: "node-2", epoch: 1), port: UInt16 = 2,
     settings: SharedSettings = commonSettings, appended: [UInt8] = []
 ) -> [UInt8] {

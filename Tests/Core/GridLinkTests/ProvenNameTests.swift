@@ -25,7 +25,7 @@ struct ProvenNameTests {
     func refused(names: [MemberURI]) {
         var handshake = InboundHandshake(local: identity(1))
         handshake.provenNames = names
-        let reply = Frame(kind: HandshakeKind.refusal, payload: [6, 0, 1, 0, 1]).bytes
+        let reply = Frame(kind: HandshakeKind.refusal, payload: [6, 0, 1, 0, 2]).bytes
 
         #expect(handshake.receive(helloBytes().span) == .refused(.otherCertificate, reply: reply))
         #expect(handshake.claimedIdentity == identity(2))

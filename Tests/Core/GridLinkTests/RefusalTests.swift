@@ -33,11 +33,11 @@ struct RefusalTests {
             Issue.record("the hello was not refused")
             return
         }
-        let payload: [UInt8] = [2, 0, 1, 0, 1, 4] + Array("blue".utf8)
+        let payload: [UInt8] = [2, 0, 1, 0, 2, 4] + Array("blue".utf8)
         #expect(reply == Frame(kind: HandshakeKind.refusal, payload: payload).bytes)
 
         let expected = RefusalNotice(
-            .otherCluster, version: ProtocolVersion(major: 1, minor: 1), cluster: clusterName("blue"))
+            .otherCluster, version: ProtocolVersion(major: 1, minor: 2), cluster: clusterName("blue"))
         #expect(try report(after: payload) == .refusedByPeer(expected))
     }
 
@@ -72,7 +72,7 @@ struct RefusalTests {
 
     @Test("A refusal for settings that is cut short tells as much as is left of it")
     func truncatedSettings() throws {
-        let payload: [UInt8] = [5, 0, 1, 0, 1, 2, 1, 2, 3, 4, 5, 6]
+        let payload: [UInt8] = [5, 0, 1, 0, 2, 2, 1, 2, 3, 4, 5, 6]
         for length in 1..<payload.count {
             let report = try #require(try fullReport(after: Array(payload.prefix(length))))
             let notice = RefusalNotice(.otherSettings, version: length < 5 ? nil : .current)
@@ -85,7 +85,7 @@ struct RefusalTests {
 
     @Test("A refusal for settings that are the same names none")
     func sameSettings() throws {
-        let report = try #require(try fullReport(after: [5, 0, 1, 0, 1, 3, 1, 2, 3, 4, 5, 6]))
+        let report = try #require(try fullReport(after: [5, 0, 1, 0, 2, 3, 1, 2, 3, 4, 5, 6]))
         let notice = RefusalNotice(.otherSettings, version: .current, settings: commonSettings)
         #expect(report.trouble == .refusedByPeer(notice))
         #expect(report.conflict == nil)

@@ -126,7 +126,7 @@ struct MembershipMessageTests {
     }
 
     @Test(
-        "The capabilities of a member are learned although a member of wire 1.0 told of it first, and then kept"
+        "The capabilities of a member are learned although a claim without them came first, and then kept"
     )
     func capabilities() {
         let node = TestNode(member("a", 1))

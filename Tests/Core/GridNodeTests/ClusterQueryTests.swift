@@ -191,9 +191,10 @@ struct ClusterQueryTests {
 
     @Test("One member answers for itself; one that is silent or too old for the question gives no answer")
     func oneMember() throws {
-        let cluster = PlaneCluster(4, legacy: [3])
+        let cluster = PlaneCluster(4, previousRelease: [3])
+        cluster.warmUp()
         cluster.wire.stations[2].isDeaf = true
-        let setting = StampedSetting(.keyEvents, stamp: 1, value: 7)
+        let setting = StampedSetting(.flushTime, stamp: 1, value: 7)
 
         let answers = try (1..<4).map {
             try #require(find(.member(identity($0).node, .setting(setting)), at: 0, of: cluster)).get()
@@ -201,7 +202,7 @@ struct ClusterQueryTests {
         }
 
         #expect(answers == [.adopted, nil, nil])
-        #expect(cluster.replicas.map { $0.settings[.keyEvents] } == [nil, setting, nil, nil])
+        #expect(cluster.replicas.map { $0.settings[.flushTime] } == [nil, setting, nil, nil])
     }
 
     @Test("A key is drawn wherever the only one is, and none from an empty cluster")

@@ -111,48 +111,4 @@ struct CollectionReplicationTests {
         #expect((0..<3).map { cluster.heldCount(key, at: $0) } == [210, 210, 210])
         #expect(Set((0..<3).map { cluster.heldVersion(key, at: $0) }).count == 1)
     }
-
-    @Test(
-        "While a member lacks the capability, operations and locks are refused with its name",
-        arguments: 1..<3)
-    func needsUpgrade(entry: Int) {
-        let cluster = PlaneCluster(legacy: [0])
-        for replica in cluster.replicas { replica.collections.note(olderMembers: [identity(0).node]) }
-        let key = cluster.key(ownedBy: [1, 2])
-        let locking = SlotTransaction(steps: [.read(key: key)], locking: .init(.attempt, holder: 1))
-
-        for request in [adding([1], to: key), .transaction(locking, concern: .one)] {
-            #expect(
-                cluster.wait(for: request, at: entry)?.answer
-                    == .failed(.needsUpgrade(members: [identity(0).node])))
-        }
-        #expect(cluster.heldVersion(key, at: 1) == nil)
-    }
-
-    @Test("A primary without the capability is not asked, even before it is known as a member")
-    func olderPrimary() {
-        let cluster = PlaneCluster(legacy: [0])
-
-        let answer = cluster.wait(for: adding([1], to: cluster.key(ownedBy: [0, 1])), at: 2)?.answer
-
-        #expect(answer == .failed(.needsUpgrade(members: [identity(0).node])))
-    }
-
-    @Test(
-        "An owner without the capability is never sent a collection", arguments: [WriteConcern.one, .all],
-        [1, 60])
-    func olderOwner(concern: WriteConcern, count: Int) {
-        let cluster = PlaneCluster(legacy: [0])
-        let key = cluster.key(ownedBy: [1, 0])
-        var received: [UInt8] = []
-        cluster.wire.onWritten = { if $0 == 0 { received += $1 } }
-
-        cluster.wait(for: adding(0..<count, to: key, concern), at: 1)
-        cluster.wait(for: adding([99], to: key, concern), at: 1)
-        cluster.wait(for: .read(key: key, level: .all), at: 0)
-        cluster.check(from: 0, to: 1)
-
-        #expect(cluster.heldCount(key, at: 1) == Int64(count + 1) && cluster.heldCount(key, at: 0) == nil)
-        #expect(!String(decoding: received, as: UTF8.self).contains("to be paged"))
-    }
 }

@@ -59,10 +59,14 @@ struct HandoffTests {
     private func joined() -> Handoff {
         var handoff = Handoff(replica: replica, configuration: NodeConfiguration(identity: identity(0)))
         var effects = NodeEffects()
-        handoff.publish(
-            makeOwnership(local: 0, count: 3, legacy: [1, 2]), hasLeft: false, at: start, into: &effects)
-        // Without the poll, as beside members that do not answer it.
+        let ownership = makeOwnership(local: 0, count: 3)
+        handoff.publish(ownership, hasLeft: false, at: start, into: &effects)
+        // Without the poll, as when the others have delivered, but miss a member.
         handoff.unsettleEverything(at: start)
+        for number in 1...2 {
+            handoff.noteDelivery(
+                by: identity(number).node, placedAs: ownership.table.fingerprint, knowingEverybody: false)
+        }
         return handoff
     }
 

@@ -276,8 +276,8 @@ struct DataPlaneReadTests {
         cluster.wire.stations[0].isDeaf = true
         let operation = cluster.begin(.read(key: key, level: .one), at: 2)
 
-        cluster.inject(kind: DataKind.updateAnswer, request: firstRequest, at: 2) {
-            $0.write(UpdateAnswer.decided(applied))
+        cluster.inject(kind: DataKind.forwardedAnswer, request: firstRequest, at: 2) {
+            $0.write(ForwardedAnswer.decided(applied))
         }
 
         guard case .found(let entry) = cluster.answer(to: operation, at: 2) else {

@@ -70,12 +70,6 @@ struct DelayedAcknowledgementTests {
         #expect(outbox.statistics.batchesInFlight == 0)
     }
 
-    @Test("A sender that does not prompt is acknowledged within 10 ms")
-    func earlierRelease() {
-        #expect(
-            DelayedAcknowledgements.delay(forSenderWith: .current.subtracting(.prompts)) == .milliseconds(10))
-    }
-
     @Test("An acknowledgement waits for 200 ms at most, and does not count as lag")
     func lastBatch() {
         #expect(write(times: 2) == [0, 1])

@@ -105,7 +105,7 @@ struct DeltaTests {
         #expect(byteCount < 3_000)
     }
 
-    private func delta(after offsets: [Int], isScattered: Bool, waiting wait: Duration = .zero) throws
+    private func delta(after offsets: [Int], waiting wait: Duration = .zero) throws
         -> ValueDelta?
     {
         let store = cluster.replicas[0].store
@@ -114,17 +114,8 @@ struct DeltaTests {
         for offset in offsets { cluster.wait(for: editing(.overwrite(bytes("x"), offset: offset)), at: 0) }
         _ = store.sweep(budget: 1_000_000, at: cluster.wire.moment(of: 0).wall + wait)
         return ValueDelta(
-            ofKey: key.span, store.fingerprint(of: key.span), since: base, isScattered: isScattered, in: store
+            ofKey: key.span, store.fingerprint(of: key.span), since: base, in: store
         )
-    }
-
-    @Test("A member of 0.2.0 gets one piece, or the whole value if that piece is more than half of it")
-    func onePiece() throws {
-        #expect(
-            try delta(after: [120, 100], isScattered: false)?.pieces == [
-                ValuePiece(bytes("x1234567890123456789x"), at: 100)
-            ])
-        #expect(try delta(after: [0, 150_000], isScattered: false) == nil)
     }
 
     @Test("There is no delta once the journal has lost an edit")
@@ -132,24 +123,24 @@ struct DeltaTests {
         _ = cluster.write(String(value.prefix(2_000)), key, .all, at: 0)
 
         #expect(
-            try delta(after: Array(repeating: 7, count: 20), isScattered: true)?.pieces == [
+            try delta(after: Array(repeating: 7, count: 20))?.pieces == [
                 ValuePiece(bytes("x"), at: 7)
             ])
-        #expect(try delta(after: Array(repeating: 7, count: 500), isScattered: true) == nil)
+        #expect(try delta(after: Array(repeating: 7, count: 500)) == nil)
     }
 
     @Test("An edit that has waited for seconds is still a delta, but is not remembered for ever")
     func waitingEdit() throws {
         #expect(
-            try delta(after: [7], isScattered: true, waiting: .seconds(4))?.pieces == [
+            try delta(after: [7], waiting: .seconds(4))?.pieces == [
                 ValuePiece(bytes("x"), at: 7)
             ])
-        #expect(try delta(after: [8], isScattered: true, waiting: .seconds(6)) == nil)
+        #expect(try delta(after: [8], waiting: .seconds(6)) == nil)
     }
 
     @Test("A delta is read as it was written, and not when it is cut", arguments: [[], [5], [5, 70_000]])
     func wire(offsets: [Int]) throws {
-        let delta = try #require(try delta(after: offsets, isScattered: true))
+        let delta = try #require(try delta(after: offsets))
         var writer = WireWriter()
         writer.write(delta)
         let written = writer.takeBytes()

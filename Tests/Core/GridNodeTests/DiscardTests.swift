@@ -11,11 +11,11 @@ import Testing
 @Suite("Values that an evicted change may have replaced")
 struct DiscardTests {
     @Test(
-        "An owner gives them up only if it has missed changes, and understands the request",
-        arguments: [(true, false, nil), (false, false, "old"), (true, true, "old")] as [(Bool, Bool, String?)]
+        "An owner gives them up only if it has missed changes",
+        arguments: [(true, nil), (false, "old")] as [(Bool, String?)]
     )
-    func discarding(hasMissed: Bool, isLegacy: Bool, expected: String?) throws {
-        let cluster = PlaneCluster(2, legacy: isLegacy ? [1] : [])
+    func discarding(hasMissed: Bool, expected: String?) throws {
+        let cluster = PlaneCluster(2)
         let (replaced, common) = (bytes("{t}replaced"), bytes("{t}common"))
         cluster.plant("old", replaced, at: 1, age: .seconds(60))
         for owner in 0..<2 { cluster.plant("same", common, at: owner, age: .seconds(50)) }

@@ -16,8 +16,8 @@ struct ForgettingTests {
     }
 
     /// Three members, of which the last holds an entry and has been cut off for long enough to be declared dead.
-    private func divided(capabilities: Capabilities = .current) throws -> NodeCluster {
-        let cluster = NodeCluster(3, capabilities: capabilities)
+    private func divided() throws -> NodeCluster {
+        let cluster = NodeCluster(3)
         cluster.startAll()
         let update = EntryUpdate(key: bytes("key"), value: .store(bytes("value")))
         _ = try cluster.replicas[2].accept(update, at: cluster.wire.moment(of: 2).wall)
@@ -28,12 +28,11 @@ struct ForgettingTests {
         return cluster
     }
 
-    @Test("Only a failed member can be forgotten, and only if all others can forget it")
+    @Test("Only a failed member can be forgotten")
     func refusals() throws {
-        let (cluster, older) = (try divided(), try divided(capabilities: .current.subtracting(.forgetting)))
+        let cluster = try divided()
 
         #expect([0, 1, 7].map { forget($0, in: cluster) } == [.isLive, .isLive, .unknown])
-        #expect(forget(2, in: older) == .unsupported)
     }
 
     @Test("No member waits for it any more; if it returns, it is empty and a new member")

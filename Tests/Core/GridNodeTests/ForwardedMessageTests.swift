@@ -114,7 +114,7 @@ struct ForwardedMessageTests {
 
     @Test("Vetoes arrive in a testimony and behind a batch")
     func vetoes() {
-        let queryResponse = ReplicaQueryResponse(veto: 77, vetoesKnown: true)
+        let queryResponse = ReplicaQueryResponse(veto: 77)
         var remarks = BatchRemarks()
         remarks.vetoes = [3, 4, 900].map { SlotStamp(slot: KeySlot(index: $0), stamp: UInt64($0) << 40) }
 

@@ -12,8 +12,8 @@ struct FragmentTests {
     private let large = String(repeating: "0123456789", count: 450_000)
 
     /// Node 0 has begun to replicate a large value to node 1, which does not read yet.
-    private func stalledCluster(legacy: Set<Int> = []) -> (PlaneCluster, key: [UInt8]) {
-        let cluster = PlaneCluster(legacy: legacy)
+    private func stalledCluster() -> (PlaneCluster, key: [UInt8]) {
+        let cluster = PlaneCluster()
         cluster.warmUp()
         let key = cluster.key(ownedBy: [0, 1], "large")
         cluster.wire.stations[1].isDeaf = true
@@ -48,15 +48,6 @@ struct FragmentTests {
         let (cluster, key) = stalledCluster()
 
         _ = cluster.write(large, cluster.key(ownedBy: [1 - entry, 2]), at: Int(entry))
-        deliverOnce(cluster)
-
-        #expect(cluster.held(key, at: 1) == large)
-    }
-
-    @Test("A member without the capability gets the batch whole")
-    func olderMember() {
-        let (cluster, key) = stalledCluster(legacy: [1])
-
         deliverOnce(cluster)
 
         #expect(cluster.held(key, at: 1) == large)

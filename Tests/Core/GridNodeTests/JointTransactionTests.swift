@@ -11,8 +11,8 @@ import Testing
 struct JointTransactionTests {
     private let keys = (0..<40).map { bytes("key:\($0)") }
 
-    private func makeCluster(_ count: Int = 4, legacy: Set<Int> = []) -> PlaneCluster {
-        let cluster = PlaneCluster(count, legacy: legacy)
+    private func makeCluster(_ count: Int = 4) -> PlaneCluster {
+        let cluster = PlaneCluster(count)
         cluster.warmUp()
         return cluster
     }
@@ -69,13 +69,6 @@ struct JointTransactionTests {
             #expect(cluster.read(key, at: 0) == "1")
         }
         #expect(cluster.replicas.allSatisfy { $0.locks.isEmpty })
-    }
-
-    @Test("While a member of an older release is there, each slot gets a request")
-    func olderMember() {
-        var transaction = incrementingAll(in: makeCluster(legacy: [3]))
-
-        #expect(requests(of: transaction.begin()).count == keys.count)
     }
 
     @Test(

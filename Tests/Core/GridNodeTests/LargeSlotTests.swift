@@ -14,8 +14,8 @@ struct LargeSlotTests {
     private let slot = KeySlot(of: bytes("{t}").span)
 
     /// Member 0 takes a slot of more than ten entries for too large.
-    private func makeCluster(legacy: Set<Int> = []) -> PlaneCluster {
-        PlaneCluster(2, legacy: legacy) { $0.maximumVersionCount = 10 }
+    private func makeCluster() -> PlaneCluster {
+        PlaneCluster(2) { $0.maximumVersionCount = 10 }
     }
 
     private func keys(_ name: String, _ count: Int = 20) -> [[UInt8]] {
@@ -157,23 +157,5 @@ struct LargeSlotTests {
 
         // A check is one message; a comparison adds one for symbols and one for each owner's page.
         #expect(counts == (isSuspected ? [4, 1] : [1, 4]))
-    }
-
-    @Test("An older member is sent the whole slot, which is counted and not repeated at the next checks")
-    func olderMember() {
-        let cluster = makeCluster(legacy: [1])
-        plant("cold", keys("cold"), at: 0, 1, age: 90, in: cluster)
-        plant("old", keys("sent") + keys("requested"), at: 0, 1, age: 60, in: cluster)
-        plant("new", keys("sent"), at: 0, age: 30, in: cluster)
-        plant("new", keys("requested"), at: 1, age: 30, in: cluster)
-        evict(keys("cold"), at: 0, in: cluster)
-
-        for _ in 0..<5 { cluster.check(from: 0, to: 1) }
-
-        for member in 0...1 {
-            #expect(values(keys("sent") + keys("requested"), at: member, in: cluster) == ["new"])
-        }
-        #expect(values(keys("cold"), at: 0, in: cluster) == [nil])
-        #expect(cluster.replicas[0].statistics.uncomparedSlotCount == 1)
     }
 }

@@ -12,42 +12,6 @@ import Testing
 
 @Suite("Data planes: members of other versions")
 struct MixedVersionTests {
-    @Test("Changes reach a primary of wire 1.0 in its messages, and the entry node reads them")
-    func legacyPrimary() {
-        let cluster = PlaneCluster(legacy: [0]) { $0.batchWindow = .seconds(1) }
-        let key = cluster.key(ownedBy: [0, 1])
-        _ = cluster.write("first", key, at: 0)
-
-        #expect(cluster.ask(setting(key, to: "41"), at: 1) == applied)
-        #expect(cluster.ask(incrementing(key), at: 1) == applied)
-
-        #expect([0, 1, 2].map { cluster.read(key, at: $0) } == ["42", "42", "42"])
-    }
-
-    @Test("A member that announces no capability is sent no kind of message beyond wire 1.0")
-    func onlyWhatItUnderstands() {
-        let cluster = PlaneCluster(isSynced: false, legacy: [0])
-        var kinds: Set<UInt8> = []
-        cluster.wire.onWritten = { station, written in
-            guard station == 0 else { return }
-            var decoder = FrameDecoder(maximumPayloadByteCount: 1 << 20)
-            decoder.append(written.span)
-            while let kind = try? decoder.withNextFrame({ kind, _ in kind }) { kinds.insert(kind) }
-        }
-
-        for owners in [[0, 1], [1, 0], [1, 2]] as [[UInt16]] {
-            let key = cluster.key(ownedBy: owners)
-            for request in [setting(key, to: "1"), incrementing(key), .orderedRead(key: key), deleting(key)] {
-                cluster.wait(for: request, at: 2)
-            }
-        }
-        cluster.wait(for: .list(limit: 10), at: 2)
-
-        #expect(cluster.wait(for: .flush(nil), at: 2)?.isUnsupported == true)
-        #expect(kinds.isSuperset(of: [DataKind.update, DataKind.read]))
-        #expect(kinds.allSatisfy { $0 <= DataKind.trace })
-    }
-
     @Test(
         "A request of an unknown kind is answered as unsupported, and fails at once",
         arguments: [UInt8(200), DataKind.forwardedRequest])

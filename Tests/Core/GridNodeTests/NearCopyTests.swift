@@ -267,33 +267,6 @@ struct NearCopyTests {
         #expect(copy == "old")
     }
 
-    @Test("Keys of a member without leases are not copied")
-    func olderOwner() {
-        let mixed = PlaneCluster(nearCacheCapacity: 64, legacy: [0])
-        mixed.plant("old", key, at: 0)
-        for _ in 0..<3 {
-            #expect(mixed.read(key, at: 2) == "old")
-            mixed.wire.advance(by: .milliseconds(10))
-        }
-
-        #expect(mixed.replicas[2].nearCache.byteCount == 0)
-    }
-
-    @Test("News without a position, as older members send it, is read")
-    func olderNews() throws {
-        var writer = WireWriter()
-        writer.writeCount(1)
-        writer.write(UInt64(7))
-        writer.write(Version(timestamp: HybridTimestamp(packed: 1), origin: OriginTag(rawValue: 1)))
-        let encoded = [UInt8](copying: writer.span)
-        var reader = WireReader(encoded.span)
-
-        let message = try reader.readInvalidationMessage()
-
-        #expect(
-            message.invalidations.map(\.keyHash) == [7] && message.position == nil && message.leaseEnd == nil)
-    }
-
     @Test("Copies outlast a placement that only a guest has caused", arguments: [true, false])
     func guest(isKept: Bool) {
         let old = cluster.replicas[2].ownership

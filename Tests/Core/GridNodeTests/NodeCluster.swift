@@ -17,10 +17,10 @@ final class NodeCluster {
     private(set) var unfinishedHandoffs: [UnfinishedHandoff] = []
 
     init(
-        _ count: Int, identities: [LinkIdentity]? = nil, capabilities: Capabilities = .current,
+        _ count: Int, identities: [LinkIdentity]? = nil,
         _ change: (inout NodeConfiguration) -> Void = { _ in }
     ) {
-        let identities = identities ?? (0..<count).map { identity($0, capabilities: capabilities) }
+        let identities = identities ?? (0..<count).map { identity($0) }
         let replicas = identities.indices.map {
             makeReplica(
                 identities[$0].address.port == 0 ? $0 : Int(identities[$0].address.port) - 7_000,

@@ -9,9 +9,13 @@ import Testing
 
 @testable import GridNode
 
-extension Capabilities {
-    /// Those of a member for whose handoff only time can be waited.
-    fileprivate static let withoutHandoffReports = current.subtracting(.handoffReports)
+extension NodeCluster {
+    /// Starts two nodes; the joiner misses a third member, so that only time ends its wait for the handoff.
+    fileprivate func startMissingMember() {
+        startAll()
+        replicas[1].completeness.absentees = [identity(2).node]
+        drainOutboxes()
+    }
 }
 
 @Suite("Node")
@@ -40,8 +44,8 @@ struct NodeTests {
     @Test(
         "A joiner owns its slots at once, but is settled only when they were handed over or time has passed")
     func joiner() {
-        let cluster = NodeCluster(2, capabilities: .withoutHandoffReports)
-        cluster.startAll()
+        let cluster = NodeCluster(2)
+        cluster.startMissingMember()
 
         #expect(cluster.isReady(1))
         #expect(cluster.replicas[1].owns(KeySlot(index: 0)))
@@ -88,8 +92,8 @@ struct NodeTests {
 
     @Test("While slots keep being handed over, a joiner does not count as settled in the others")
     func longHandoff() {
-        let cluster = NodeCluster(2, capabilities: .withoutHandoffReports)
-        cluster.startAll()
+        let cluster = NodeCluster(2)
+        cluster.startMissingMember()
         for slot in 0..<6 {
             cluster.wire.advance(by: .seconds(5))
             let received = SlotSet([KeySlot(index: UInt16(slot))])
@@ -104,10 +108,10 @@ struct NodeTests {
         "After a long hand-over, an owner that was not heard meanwhile is asked before it is taken for silent"
     )
     func unheardOwner() {
-        let cluster = NodeCluster(2, capabilities: .withoutHandoffReports) {
+        let cluster = NodeCluster(2) {
             $0.membership.probeInterval = .seconds(100)
         }
-        cluster.startAll()
+        cluster.startMissingMember()
         for slot in 0..<14 {
             cluster.wire.advance(by: .seconds(5))
             let received = SlotSet([KeySlot(index: UInt16(slot))])

@@ -40,7 +40,7 @@ func makeReplica(_ number: Int, epoch: UInt64 = 1, nearCacheCapacity: Int = 0, r
 /// The ownership that `local` sees in a cluster of `count` members with two copies of each key.
 func makeOwnership(
     local: Int, count: Int, replicaCount: Int = 2, limits: Outbox.Limits = Outbox.Limits(),
-    legacy: Set<Int> = [], replacing former: Ownership = .none, at stamp: HybridTimestamp = .zero,
+    replacing former: Ownership = .none, at stamp: HybridTimestamp = .zero,
     zones: [String] = []
 ) -> Ownership {
     let members = (0..<count).map { RingMember(id: identity($0).node, zone: zones.isEmpty ? "" : zones[$0]) }
@@ -57,8 +57,7 @@ func makeOwnership(
     }
     return Ownership(
         table: table, localIndex: UInt16(local), addresses: (0..<count).map { identity($0).address },
-        outboxes: outboxes, former: former.table, placedAt: stamp,
-        capabilities: (0..<count).map { legacy.contains($0) ? [] : .current })
+        outboxes: outboxes, former: former.table, placedAt: stamp)
 }
 
 /// Some members, each with one data plane, that agree on who owns what.
@@ -80,7 +79,7 @@ final class PlaneCluster {
     init(
         _ count: Int = 3, replicaCount: Int = 2, isSynced: Bool = true,
         limits: Outbox.Limits = Outbox.Limits(), nearCacheCapacity: Int = 0, readsFromPrimary: Bool = false,
-        legacy: Set<Int> = [], zones: [String] = [],
+        previousRelease: Set<Int> = [], zones: [String] = [],
         _ change: (inout DataPlaneConfiguration) -> Void = { _ in }
     ) {
         var configuration = DataPlaneConfiguration()
@@ -91,7 +90,8 @@ final class PlaneCluster {
         self.replicas = replicas
         wire = VirtualWire(
             (0..<count).map { number in
-                let local = identity(number, capabilities: legacy.contains(number) ? [] : .current)
+                let local = identity(
+                    number, capabilities: previousRelease.contains(number) ? .required : .current)
                 return Station(
                     DataPlane(local: local, replica: replicas[number], configuration: configuration),
                     identity: local)
@@ -99,7 +99,7 @@ final class PlaneCluster {
         for number in 0..<count {
             wire.stations[number].onEffects = { [unowned self] in perform($0, of: number) }
             let ownership = makeOwnership(
-                local: number, count: count, replicaCount: replicaCount, limits: limits, legacy: legacy,
+                local: number, count: count, replicaCount: replicaCount, limits: limits,
                 zones: zones)
             replicas[number].publish(ownership)
             if isSynced { settle(number) }

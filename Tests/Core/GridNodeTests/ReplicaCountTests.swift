@@ -209,7 +209,7 @@ struct ReplicaCountTests {
                 .refusedSlotCount == 1)
     }
 
-    @Test("Terms and answers come out as they went in, and those of older members keep their meaning")
+    @Test("Terms and answers come out as they went in, and absent fields keep their meaning")
     func wire() throws {
         let options = ReplicaTally.Terms(
             wantedCount: 2, since: HybridTimestamp(packed: 7), includesDirectWrites: true, placement: 9)

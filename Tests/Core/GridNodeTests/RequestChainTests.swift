@@ -196,16 +196,6 @@ struct RequestChainTests {
         #expect(cluster.held(key, at: 0)?.count == 300)
     }
 
-    @Test("A primary of an older release gets one request after the other")
-    func olderRelease() {
-        let cluster = PlaneCluster(legacy: [0])
-
-        let client = Client(requests("+a +b +c ?"), at: 2, of: cluster)
-
-        #expect(reads(client.wait(milliseconds: 100)) == ["abc"])
-        #expect(client.roundCount == 4)
-    }
-
     @Test("A chain for a slot that its primary has yet to confirm keeps its order")
     func unconfirmed() {
         let cluster = PlaneCluster(isSynced: false)

@@ -82,10 +82,9 @@ struct ScriptOrderTests {
     }
 
     @Test(
-        "A primary without an interpreter declines, and so does one of an older release",
-        arguments: [false, true], [false, true])
-    func declined(isOlder: Bool, isBatched: Bool) {
-        let cluster = PlaneCluster(legacy: isOlder ? [0] : [])
+        "A primary without an interpreter declines", arguments: [false, true])
+    func declined(isBatched: Bool) {
+        let cluster = PlaneCluster()
 
         #expect(result(isBatched: isBatched, at: 2, in: cluster) == "declined")
         #expect(cluster.held(key, at: 0) == nil)

@@ -14,8 +14,8 @@ struct SharedPollTests {
     /// The primary of the keys has evicted the first, which the other owner holds as "41".
     init() { (cluster, keys) = Self.make() }
 
-    private static func make(legacy: Set<Int> = []) -> (PlaneCluster, [[UInt8]]) {
-        let cluster = PlaneCluster(legacy: legacy)
+    private static func make() -> (PlaneCluster, [[UInt8]]) {
+        let cluster = PlaneCluster()
         let keys = (0..<10).map { cluster.key(ownedBy: [0, 1], "k\($0)") }
         cluster.warmUp()
         for owner in 0..<2 { cluster.plant("41", keys[0], at: owner, age: .seconds(5)) }
@@ -98,15 +98,5 @@ struct SharedPollTests {
 
         #expect(cluster.answer(to: operation, at: 0) == applied)
         #expect(cluster.held(keys[1], at: 0) == "42")
-    }
-
-    @Test("An owner of an older release is asked for each key")
-    func olderOwner() {
-        let (cluster, keys) = Self.make(legacy: [1])
-        cluster.holdsBatches = false
-
-        for key in keys.prefix(2) { #expect(cluster.wait(for: incrementing(key), at: 2)?.answer == applied) }
-
-        #expect(keys.prefix(2).map { cluster.held($0, at: 0) } == ["42", "1"])
     }
 }

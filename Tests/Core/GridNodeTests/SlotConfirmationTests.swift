@@ -96,15 +96,4 @@ struct SlotConfirmationTests {
 
         #expect(cluster.replicas[0].primaryState.confirmed.count == 0)
     }
-
-    @Test("No claim is sent while a member of an earlier release takes part")
-    func earlierRelease() {
-        let cluster = PlaneCluster(legacy: [2])
-        doubt(in: cluster)
-        let before = sentCount(in: cluster)
-
-        cluster.wire.advance(by: .seconds(5))
-
-        #expect(sentCount(in: cluster) == before)
-    }
 }

@@ -210,16 +210,4 @@ struct VisibilityTests {
 
         #expect(subscribers.contents(at: 0) == ["a"])
     }
-
-    @Test("A member of an earlier release is not asked, and gets the message")
-    func earlierRelease() {
-        let cluster = PlaneCluster(3, legacy: [2])
-        let subscribers = Subscribers(in: cluster)
-
-        cluster.publish("a", at: 0)
-        cluster.wire.advance(by: .milliseconds(5))
-
-        #expect(subscribers.contents(at: 2) == ["a"])
-        #expect(cluster.wire.stations[2].machine.statistics.skippedMessageCount == 0)
-    }
 }

@@ -94,14 +94,6 @@ struct WatchedAbsenceTests {
         #expect(!holds(watched, in: cluster, at: 2))
     }
 
-    @Test("A primary of wire 1.0 is asked only whether the key is absent")
-    func legacyPrimary() {
-        let cluster = PlaneCluster(legacy: [0])
-        let key = cluster.key(ownedBy: [0, 1])
-
-        #expect(holds(.init(key: key, version: nil, absentSince: .zero), in: cluster, at: 2))
-    }
-
     @Test("The table forgets the oldest keys beyond its capacity, and all after their lifetime")
     func bounds() {
         let (absences, slot) = (WatchedAbsences(), KeySlot(index: 7))

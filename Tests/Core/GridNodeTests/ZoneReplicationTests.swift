@@ -91,17 +91,6 @@ struct ZoneReplicationTests {
         #expect(!outbox.isSending(key))
     }
 
-    @Test("Owners of an earlier release are sent whole, uncompressed values", arguments: [3, 4])
-    func earlierRelease(legacy: Int) {
-        let mixed = PlaneCluster.inTwoZones(legacy: [legacy])
-        let value = String(repeating: "text ", count: 100)
-
-        #expect(mixed.write(value, key, at: 0) == applied)
-        mixed.wire.advance(by: .milliseconds(5))
-
-        #expect([3, 4].map { mixed.held(key, at: $0) } == [value, value])
-    }
-
     @Test("Messages are compressed for another zone only")
     func compression() {
         let text = [UInt8](repeating: 97, count: 4_000)

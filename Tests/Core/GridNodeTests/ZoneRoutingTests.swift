@@ -10,9 +10,9 @@ import Testing
 
 extension PlaneCluster {
     /// Members 0 to 2 in one zone and 3 to 5 in another, with three copies of each key.
-    static func inTwoZones(nearCacheCapacity: Int = 0, legacy: Set<Int> = []) -> PlaneCluster {
+    static func inTwoZones(nearCacheCapacity: Int = 0) -> PlaneCluster {
         let cluster = PlaneCluster(
-            6, replicaCount: 3, nearCacheCapacity: nearCacheCapacity, legacy: legacy,
+            6, replicaCount: 3, nearCacheCapacity: nearCacheCapacity,
             zones: ["east", "east", "east", "west", "west", "west"])
         cluster.warmUp()
         return cluster
@@ -365,18 +365,6 @@ struct ZoneRoutingTests {
             #expect(plain.write(value, key, .local, at: 2) == applied)
             #expect(plain.text(plain.wait(for: .read(key: key, level: level), at: 2)?.answer) == value)
         }
-    }
-
-    @Test("An owner of an earlier release serves plain reads, and the primary those after a write")
-    func earlierRelease() {
-        let mixed = PlaneCluster.inTwoZones(legacy: [3])
-        #expect(mixed.write("old", key, .all, at: 0) == applied)
-        #expect(mixed.read(key, at: 5) == "old")
-        #expect(mixed.crossings(from: 5)?.readCount == 0)
-
-        #expect(mixed.write("new", key, at: 5) == applied)
-
-        #expect(mixed.read(key, at: 5) == "new")
     }
 
     @Test("Without a copy in its zone a node asks the zone with the shortest round trip")

@@ -24,8 +24,7 @@ struct CollectionMessageTests {
     }
 
     private func check(_ answer: CacheAnswer) {
-        let sent = UpdateAnswer.decided(answer)
-        check(sent, { $0.write(sent) }, { reader throws(WireError) in try reader.readUpdateAnswer() })
+        check(answer, { $0.write(answer) }, { reader throws(WireError) in try reader.readUpdateAnswer() })
     }
 
     @Test("An entry keeps its kind, also when it was emptied", arguments: CollectionKind.allCases)
@@ -52,26 +51,6 @@ struct CollectionMessageTests {
         check(
             form, { $0.writeStoredForm(metadata: metadata, stored: form.bytes.span) },
             { reader throws(WireError) in try reader.readStoredForm() })
-    }
-
-    @Test("A member of wire 1.0 gets a lock without its mark, in a batch and in an answer")
-    func claimForOlderMember() {
-        let (outbox, key) = (makeOutbox(), bytes("lock"))
-        let marked = StoredForm(metadata: EntryMetadata(version: version(1), isClaimed: true), bytes: [7])
-        let plain = StoredForm(metadata: EntryMetadata(version: version(1)), bytes: [7])
-        _ = outbox.enqueue(key, in: slot(of: key), carrying: marked)
-
-        let batch = write { writer in
-            _ = outbox.writeBatch(1, from: makeStore(), byteLimit: 1_000, allowsLabels: false, into: &writer)
-            { $0 }
-        }
-
-        #expect(
-            batch
-                == write {
-                    $0.writeBatch(ofKey: key.span, metadata: plain.metadata, stored: plain.bytes.span)
-                })
-        #expect(marked.withoutLabel == plain)
     }
 
     @Test(

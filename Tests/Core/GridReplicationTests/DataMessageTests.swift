@@ -17,7 +17,7 @@ import Testing
 /// Decoders of every message, so that each can be fed the same damaged bytes.
 private enum Message: CaseIterable, CustomTestStringConvertible {
     case header, batch, readAnswer, update, transaction, updateAnswer, memberQuestion, memberAnswer,
-        publication, messageBatch, messageReceipt
+        messageBatch, messageReceipt
 
     var testDescription: String {
         switch self {
@@ -29,7 +29,6 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         case .updateAnswer: "update answer"
         case .memberQuestion: "question about keys"
         case .memberAnswer: "answer about keys"
-        case .publication: "message to a channel"
         case .messageBatch: "batch of messages"
         case .messageReceipt: "receipt for messages"
         }
@@ -87,11 +86,6 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
                 let answer = try reader.readMemberAnswer()
                 return write { $0.write(answer) }
             }
-        case .publication:
-            read(bytes) { reader throws(WireError) in
-                let message = try reader.readChannelMessage()
-                return write { $0.write(message) }
-            }
         case .messageBatch:
             read(bytes) { reader throws(WireError) in
                 let batch = try MessageBatch.read(from: &reader)
@@ -118,8 +112,6 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         case .updateAnswer: return Self.updateAnswers.map { answer in write { $0.write(answer) } }
         case .memberQuestion: return Self.memberQuestions.map { question in write { $0.write(question) } }
         case .memberAnswer: return Self.memberAnswers.map { answer in write { $0.write(answer) } }
-        case .publication:
-            return [write { $0.write(ChannelMessage(channel: bytes("news"), content: [0, 1])) }]
         case .messageBatch:
             var batch = MessageBatch(stream: 5)
             batch.messages = [
@@ -177,36 +169,30 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
 
     static let nodes = [NodeID(name: "one", epoch: 1), NodeID(name: "two", epoch: .max)]
 
-    static let updateAnswers: [UpdateAnswer] =
+    static let updateAnswers: [CacheAnswer] =
         [
-            .notOwner,
-            .decided(.updated(UpdateResult(version: version(1)))),
-            .decided(.updated(UpdateResult())),
-            .decided(.updated(UpdateResult(version: version(1), edit: .number(-1)))),
-            .decided(.updated(UpdateResult(edit: .notAnInteger))),
-            .decided(.updated(UpdateResult(version: version(1), edit: .decimal(decimal("12.25"))))),
-            .decided(.updated(UpdateResult(edit: .notADecimal))),
-            .decided(.updated(UpdateResult(edit: .decimalOverflow))),
-            .decided(.updated(UpdateResult(edit: .overflow))),
-            .decided(.updated(UpdateResult(edit: .tooLong(byteCount: 1 << 40)))),
-            .decided(
-                .updated(
-                    UpdateResult(
-                        version: version(2),
-                        previous: FoundEntry(value: bytes("old"), version: version(1), expiry: start)))),
-            .decided(
-                .updated(
-                    UpdateResult(
-                        previous: FoundEntry(value: [], version: version(1), expiry: nil)))),
+            .updated(UpdateResult(version: version(1))),
+            .updated(UpdateResult()),
+            .updated(UpdateResult(version: version(1), edit: .number(-1))),
+            .updated(UpdateResult(edit: .notAnInteger)),
+            .updated(UpdateResult(version: version(1), edit: .decimal(decimal("12.25")))),
+            .updated(UpdateResult(edit: .notADecimal)),
+            .updated(UpdateResult(edit: .decimalOverflow)),
+            .updated(UpdateResult(edit: .overflow)),
+            .updated(UpdateResult(edit: .tooLong(byteCount: 1 << 40))),
+            .updated(
+                UpdateResult(
+                    version: version(2),
+                    previous: FoundEntry(value: bytes("old"), version: version(1), expiry: start))),
+            .updated(UpdateResult(previous: FoundEntry(value: [], version: version(1), expiry: nil))),
         ]
-        + failures.map { .decided(.failed($0)) }
+        + failures.map { .failed($0) }
         + [
-            .decided(.decided(nil)), .decided(.decided([])),
-            .decided(
-                .decided([
-                    .missing, .updated(UpdateResult(version: version(3))), .failed(failures[0]),
-                    .found(FoundEntry(value: bytes("new"), version: version(1), expiry: start)),
-                ])),
+            .decided(nil), .decided([]),
+            .decided([
+                .missing, .updated(UpdateResult(version: version(3))), .failed(failures[0]),
+                .found(FoundEntry(value: bytes("new"), version: version(1), expiry: start)),
+            ]),
         ]
 
     static let transactions = [
@@ -230,9 +216,7 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
 
     private static let clientReport: ClientReport = {
         var status = ClientReport.Status()
-        (status.keepsAssignments, status.isHandingOver, status.dataPort, status.failoverCount) = (
-            true, true, 6380, 3
-        )
+        (status.isHandingOver, status.dataPort, status.failoverCount) = (true, 6380, 3)
         var report = ClientReport(sender: NodeID(name: "a", epoch: 1), number: 2, status: status)
         var assignment = MasterAssignment(host: "10.0.0.9", master: .init(key: .max, isPlainPort: true))
         (assignment.generation, assignment.idleSeconds, assignment.formerMasters) = (300, 59, [1, 2])
@@ -325,7 +309,6 @@ struct DataMessageTests {
     @Test("The seniority follows the report of 0.5.0, which skips it")
     func seniority() {
         var status = ClientReport.Status()
-        status.keepsAssignments = true
         func question() -> MemberQuestion {
             .clientReport(ClientReport(sender: NodeID(name: "a", epoch: 1), number: 2, status: status))
         }
@@ -341,7 +324,7 @@ struct DataMessageTests {
                 == .success(question()))
     }
 
-    @Test("The question for the load begins with that for the count, which older members answer")
+    @Test("The question for the load begins with that for the count")
     func loadQuestion() {
         #expect(write { $0.write(MemberQuestion.count) } == [1])
         #expect(write { $0.write(MemberQuestion.load) } == [1, 7])
@@ -443,11 +426,11 @@ struct DataMessageTests {
     func manyNodes() throws {
         let nodes = (0..<100).map { NodeID(name: "n\($0)", epoch: 1) }
         let encoded = write {
-            $0.write(UpdateAnswer.decided(.failed(.timedOut(answered: 0, required: 100, silent: nodes))))
+            $0.write(CacheAnswer.failed(.timedOut(answered: 0, required: 100, silent: nodes)))
         }
         let answer = read(encoded) { reader throws(WireError) in try reader.readUpdateAnswer() }
         let expected = OperationFailure.timedOut(answered: 0, required: 100, silent: Array(nodes.prefix(64)))
-        #expect(answer == .success(.decided(.failed(expected))))
+        #expect(answer == .success(.failed(expected)))
     }
 
     @Test("The layout of an entry stays what it is: it is part of the protocol")

@@ -16,7 +16,7 @@ enum LockForm: CaseIterable {
     case renewedLongClaim
     /// As another owner gets it.
     case replicatedClaim
-    /// The same from an older member.
+    /// The same without its mark.
     case copy
     case copyWithoutExpiry
     case counter

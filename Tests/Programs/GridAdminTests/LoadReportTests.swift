@@ -95,15 +95,15 @@ struct LoadReportTests {
         #expect(report.rows.map(\.load?.health?.program) == [nil, program])
     }
 
-    @Test("An older member has no figures, and the shortest round trip of a zone stands for it")
-    func olderMember() {
+    @Test("A silent member has no figures, and the shortest round trip of a zone stands for it")
+    func silentMember() {
         let answers = [40, 20].map { milliseconds in
             var load = MemberLoad()
             load.entryCount = 1
             load.roundTrips = [MemberLoad.RoundTrip(zone: "west", duration: .milliseconds(milliseconds))]
             return MemberAnswer.load(load)
         }
-        let rows = zip(["a", "b", "c"], answers + [.counted(5)]).map {
+        let rows = zip(["a", "b", "c"], answers + [nil]).map {
             LoadReport.Row(node: NodeID(name: $0, epoch: 1), zone: "east", answer: $1)
         }
 
@@ -112,7 +112,7 @@ struct LoadReportTests {
         ).document.jsonLine
 
         #expect(text.contains(#""total": {"entries": 2,"#))
-        #expect(text.contains(#"{"name": "c", "epoch": "1", "zone": "east", "status": "too_old"}"#))
+        #expect(text.contains(#"{"name": "c", "epoch": "1", "zone": "east", "status": "silent"}"#))
         #expect(text.contains(#""round_trips": [{"from": "east", "to": "west", "seconds": 0.02}]"#))
     }
 }

@@ -192,14 +192,4 @@ struct MemcachedLeaseTests {
         #expect(client.ask("ms a 1 C\(token)", "y", "ms a 1 I C\(UInt64.max)", "y") == "EX|EX")
         #expect(client.ask("ms a 1 I T500 C\(token)", "y", "mg a v t") == "HD|VA 1 t100 Z X|y")
     }
-
-    @Test("Beside an older member nothing gets a mark: leases are refused, and an invalidation deletes")
-    func olderMember() throws {
-        let client = try ItemHarness(capabilities: Capabilities.current.subtracting(.itemMarks))
-
-        #expect(client.ask("mg a N30").hasPrefix("SERVER_ERROR every member must be upgraded first"))
-        #expect(client.ask("ms a 1", "x", "mg a v t T30") == "HD|VA 1 t30|x")
-        #expect(client.answer(.orderedRead(key: key)).entry?.label == nil)
-        #expect(client.ask("md a I", "mg a") == "HD|EN")
-    }
 }

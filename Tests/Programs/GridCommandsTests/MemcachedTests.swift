@@ -28,7 +28,8 @@ struct MemcachedTests {
     func deletingNothing(command: String) {
         _ = ask("\(command) a")
 
-        let deletion = EntryUpdate(key: Array("a".utf8), condition: .ifPresent, value: .delete)
+        var deletion = EntryUpdate(key: Array("a".utf8), condition: .ifPresent, value: .delete)
+        if command == "md" { deletion.labelling = .leasing }
         #expect(harness.requests == [.update(deletion, concern: .one)])
     }
 

@@ -12,8 +12,6 @@ import Testing
 enum ScriptPlace: CaseIterable {
     case primary
     case entryNode
-    /// An entry node whose primary is of a release without joint transactions.
-    case beforeOlderPrimary
 
     func connect(to node: LoneNode) throws -> SessionHarness {
         switch self {
@@ -21,9 +19,6 @@ enum ScriptPlace: CaseIterable {
             node.facilities.hostScripts(.untimed)
             return node.connect()
         case .entryNode: return try node.connectElsewhere()
-        case .beforeOlderPrimary:
-            return try node.connectElsewhere(
-                capabilities: Capabilities.current.subtracting(.jointTransactions))
         }
     }
 }

@@ -17,9 +17,7 @@ private func lineup(
     let members = numbers.compactMap { number -> Lineup.Member? in
         guard let address = NodeAddress(host: "10.0.0.\(number)", port: 6379) else { return nil }
         var status = ClientReport.Status()
-        (status.isReady, status.keepsAssignments, status.sentinelPort, status.dataPort) = (
-            true, true, 26379, dataPort
-        )
+        (status.isReady, status.sentinelPort, status.dataPort) = (true, 26379, dataPort)
         change(number, &status)
         return Lineup.Member(
             .init(node: id(number), address: address, peerHost: address.host, zone: ""), status)
@@ -104,17 +102,6 @@ struct MasterRegisterTests {
         #expect(register.table[host] != nil)
         _ = register.age(at: time(6_600), connected: [:])
         #expect(register.table[host] == nil)
-    }
-
-    @Test("Beside a Sentinel of 0.4.0 a host gets what that one names, and keeps it after the upgrade")
-    mutating func mixedCluster() {
-        let mixed = lineup { $1.keepsAssignments = $0 != 3 }
-        register.ask("10.0.0.2", among: lineup(of: [1]))
-
-        #expect(register.ask("10.0.0.2", among: mixed) == "10.0.0.2:6379")
-        #expect(register.view(for: "10.0.0.2", names: ["m"]).replicas.isEmpty)
-        #expect(!register.isDemoted(.data, towards: "10.0.0.2"))
-        #expect(register.ask("10.0.0.2", among: lineup()) == "10.0.0.2:6379")
     }
 
     @Test("A failover moves the hosts that prefer another node, and a drain all, if a node stays")

@@ -11,8 +11,13 @@ struct DuplicateFilterTests {
 
     init() { inbox.filter(by: DuplicateFilter().admits) }
 
-    private func message(identity: UInt64?) -> ChannelMessage {
-        ChannelMessage(channel: [1], content: [2], identity: identity)
+    private func deliver(_ number: Int, identity: UInt64?) {
+        let message = ChannelMessage(channel: [1], content: [2], identity: identity)
+        inbox.deliver(
+            [
+                NumberedMessage(
+                    number: UInt64(number + 1), reportNumber: NumberedMessage.anyReport, message: message)
+            ], of: 1)
     }
 
     @Test("The thousandth message reaches the observer at the same stack depth as the first")
@@ -25,7 +30,7 @@ struct DuplicateFilterTests {
                 addresses.withLock { $0.append(address) }
             })
 
-        for _ in 0..<1_000 { inbox.deliver(unnumbered: message(identity: nil)) }
+        for number in 0..<1_000 { deliver(number, identity: nil) }
 
         let seen = addresses.withLock { $0 }
         #expect(seen.count == 1_000)
@@ -38,8 +43,8 @@ struct DuplicateFilterTests {
         inbox.add(
             MessageInbox.Observer { numbered in seen.withLock { $0.append(numbered.message.identity) } })
 
-        for identity: UInt64? in [1, nil, 2, 1, nil, 2] {
-            inbox.deliver(unnumbered: message(identity: identity))
+        for (number, identity) in ([1, nil, 2, 1, nil, 2] as [UInt64?]).enumerated() {
+            deliver(number, identity: identity)
         }
 
         #expect(seen.withLock { $0 } == [1, nil, 2, nil])

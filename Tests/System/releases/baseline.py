@@ -1,17 +1,15 @@
-"""The releases of gridcached that the current build is compared with. As a program, it builds those named."""
+"""The previous release of gridcached, which the current build is compared with. As a program, it builds that."""
 
 import argparse
 import fcntl
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 from Tests.System.rig.resp import CheckError
 
 REPOSITORY = Path(__file__).resolve().parents[3]
-COMMITS = [line.split()[1] for line in (REPOSITORY / ".ci/releases").read_text().splitlines()]
-"""Oldest first."""
+PREVIOUS_COMMIT = (REPOSITORY / ".ci/releases").read_text().split()[-1]
 
 
 def add_option(parser: argparse.ArgumentParser) -> None:
@@ -20,16 +18,7 @@ def add_option(parser: argparse.ArgumentParser) -> None:
     )
 
 
-def version(binaries: Path) -> str:
-    command = [str(binaries / "gridcached"), "--version"]
-    return subprocess.run(command, capture_output=True, text=True, check=True).stdout.split()[-1]
-
-
-def is_at_least(binaries: Path, major: int, minor: int) -> bool:
-    return [int(part) for part in version(binaries).split(".")] >= [major, minor]
-
-
-def build(commit: str) -> Path:
+def build(commit: str = PREVIOUS_COMMIT) -> Path:
     """Builds a release below .build, unless that was done before; returns the folder of its binaries."""
     sources = REPOSITORY / ".build" / f"baseline-{commit}"
     binaries = sources / ".build" / "release"
@@ -54,5 +43,4 @@ def build_from_git(commit: str, sources: Path) -> None:
 
 
 if __name__ == "__main__":
-    for named in sys.argv[1:]:
-        build(named)
+    build()

@@ -54,7 +54,7 @@ def check() -> list[str]:
     parser = program.options(__doc__, 900_000, "reads of each cluster")
     baseline.add_option(parser)
     options = parser.parse_args()
-    old_binaries = options.baseline or baseline.build(baseline.COMMITS[-1])
+    old_binaries = options.baseline or baseline.build()
     findings = []
     for shape in SHAPES:
         old = measure(old_binaries, shape, options.operations, options.seed)

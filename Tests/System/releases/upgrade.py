@@ -1,10 +1,8 @@
-"""Upgrades a loaded cluster of each release to the current build, node by node and under load.
+"""Upgrades a loaded cluster of the previous release to the current build, node by node and under load.
 
-Values, expiries and deletions must stay, flushes included; no link may be closed as damaged; and once all
-nodes are upgraded, changes through different nodes must be ordered. The cluster is then rolled back in the
-same way, except to 0.1.0, whose writes time out while a newer member leaves. From 0.4.0 on, hashes with
-TTLs of fields must stay too, also through a snapshot of that release, and an upgraded node must count the
-missing replica while an older one restarts without a handoff.
+Values, expiries, TTLs of fields and deletions must stay, flushes included; no link may be closed as
+damaged; and changes through different nodes must be ordered. An upgraded node must count the missing
+replica while an older one restarts without a handoff. The cluster is then rolled back in the same way.
 """
 
 import argparse
@@ -36,10 +34,7 @@ class Upgrade:
         self.ledger = Ledger(cluster, seed)
         self._cluster = cluster
         self._databases = {0: self.ledger.records}
-        self._fields: fields.ExpiringFields | None = None
-
-    def load_fields(self) -> None:
-        self._fields = fields.ExpiringFields(self._cluster.nodes[0])
+        self._fields = fields.ExpiringFields(cluster.nodes[0])
 
     def load(self, change_count: int) -> None:
         self.ledger.change(change_count)
@@ -61,8 +56,7 @@ class Upgrade:
             finally:
                 stop.set()
             load.result()
-        if self._fields:
-            self._fields.renew_brief_fields(successor)
+        self._fields.renew_brief_fields(successor)
         return successor
 
     def restart(self, node: Node, binaries: Path, witness: Node) -> Node:
@@ -79,8 +73,6 @@ class Upgrade:
         records = self._databases[database] = dict.fromkeys(self._databases[database], Record())
         with closing(node.resp(database)) as client:
             client.expect("OK", "FLUSHDB")
-            # While versions are mixed, the stamps of one millisecond have no order.
-            time.sleep(0.1)
             client.expect("OK", "SET", "flushed:0", "after")
         records["flushed:0"] = Record(b"after", NO_EXPIRY)
 
@@ -105,7 +97,7 @@ class Upgrade:
         print(f"{step}: {self.ledger.acknowledged_count} changes, {key_count} keys compared at each node")
         if differences:
             self.findings.append(f"{step}: keys differ: {', '.join(differences)}")
-        if self._fields and (count := sum(map(self._fields.count_refused_transactions, self._cluster.nodes))):
+        if count := sum(map(self._fields.count_refused_transactions, self._cluster.nodes)):
             self.findings.append(f"{step}: {count} transactions on watched hashes were refused")
 
     def _differences(self) -> list[str]:
@@ -117,7 +109,7 @@ class Upgrade:
         ] + [
             f"{count} hashes at {node.name}"
             for node in self._cluster.nodes
-            if self._fields and (count := self._fields.count_differences(node))
+            if (count := self._fields.count_differences(node))
         ]
 
 
@@ -127,17 +119,14 @@ def upgrade_from(old_binaries: Path, options: argparse.Namespace) -> list[str]:
         first, second, third = cluster.nodes
         upgrade = Upgrade(cluster, options.seed)
         upgrade.load(options.operations)
-        if baseline.is_at_least(old_binaries, 0, 4):
-            upgrade.load_fields()
-            upgrade.findings += fields.restore_snapshot(old_binaries, options.binaries)
+        upgrade.findings += fields.restore_snapshot(old_binaries, options.binaries)
         upgrade.verify("before")
 
         first = upgrade.replace(first, options.binaries)
         upgrade.flush(1, first)
         upgrade.verify("one node upgraded, flushed through it")
-        if baseline.is_at_least(old_binaries, 0, 4):
-            second = upgrade.restart(second, old_binaries, witness=first)
-            upgrade.verify("an old node restarted")
+        second = upgrade.restart(second, old_binaries, witness=first)
+        upgrade.verify("an old node restarted")
 
         upgrade.replace(second, options.binaries)
         upgrade.flush(2, third)
@@ -150,7 +139,7 @@ def upgrade_from(old_binaries: Path, options: argparse.Namespace) -> list[str]:
         upgrade.delete_after_set()
         upgrade.verify("DEL after SET through another node")
 
-        for node in list(cluster.nodes) if baseline.is_at_least(old_binaries, 0, 2) else []:
+        for node in list(cluster.nodes):
             upgrade.replace(node, old_binaries)
             upgrade.verify(f"{node.name} rolled back")
 
@@ -159,17 +148,14 @@ def upgrade_from(old_binaries: Path, options: argparse.Namespace) -> list[str]:
     failures = upgrade.ledger.failures
     if failures:
         upgrade.findings.append(f"{len(failures)} changes failed; the first: {failures[0]}")
-    return [f"from {old_binaries}: {finding}" for finding in upgrade.findings + damaged[:5]]
+    return upgrade.findings + damaged[:5]
 
 
 def check() -> list[str]:
     parser = program.options(__doc__, 20_000, "changes before the upgrade begins")
     baseline.add_option(parser)
-    parser.add_argument("commits", nargs="*", metavar="COMMIT", help="of the releases (default: all)")
     options = parser.parse_args()
-    commits = options.commits or baseline.COMMITS
-    releases = [options.baseline] if options.baseline else map(baseline.build, commits)
-    return [finding for binaries in releases for finding in upgrade_from(binaries, options)]
+    return upgrade_from(options.baseline or baseline.build(), options)
 
 
 if __name__ == "__main__":

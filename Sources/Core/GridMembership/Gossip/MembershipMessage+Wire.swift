@@ -18,7 +18,7 @@ package import GridWire
 //      time since departure  variable integer, in seconds
 //      accusers              8 bits
 //      trial                 8 bits: the relapse count; the highest bit is set while the member is on trial
-//      capabilities          variable integer; absent when none are known, and dropped by members of wire 1.0
+//      capabilities          variable integer; absent when none are known
 //
 // The content depends on the kind. A sequence number has 32 bits, and the fingerprint of a view 128.
 //

@@ -52,9 +52,7 @@ package struct Member: Hashable, Sendable {
     package var isOnTrial: Bool
     /// How often this name has restarted after a crash, beyond the allowed restarts; at most ``Trial/maximumRelapseCount``.
     package var relapseCount: UInt8
-    /// The capabilities that the member is known to have.
-    ///
-    /// None is lost within an epoch, but a member with wire version 1.0 omits them from the claims that it passes on.
+    /// The capabilities that the member is known to have; none is lost within an epoch.
     package var capabilities: Capabilities
 
     /// No incarnation is higher, so that counting one up never overflows.

@@ -59,8 +59,6 @@ struct ChangeQueries: ~Copyable {
         let hosts = ownership.hosts
         guard !hosts.isEmpty else { throw .notReady }
         let others = hosts.filter { $0 != ownership.localIndex }
-        let legacy = others.filter { !rpc.member($0, of: ownership, supports: .labels) }
-        guard legacy.isEmpty else { throw .needsUpgrade(members: ownership.nodes(legacy)) }
         page.owners = ownership.nodes(hosts).reduce(1) {
             StableHash.mix($0 ^ UInt64(OriginTag(of: $1).rawValue))
         }

@@ -73,12 +73,6 @@ package final class MessageInbox: Sendable {
         }
     }
 
-    /// Delivers the message of an earlier release, which sends nothing twice.
-    func deliver(unnumbered message: ChannelMessage) {
-        let numbered = NumberedMessage(number: 0, reportNumber: NumberedMessage.anyReport, message: message)
-        delivery.withLock { $0 }.deliver(numbered)
-    }
-
     private func publisher(of stream: UInt64) -> Publisher {
         publishers.withLock { publishers in
             let known = publishers.lastIndex { $0.stream == stream }.map { publishers.remove(at: $0) }

@@ -10,14 +10,10 @@ struct MessageReceiver {
     let replica: Replica
     let configuration: DataPlaneConfiguration
 
-    /// Serves a frame of the kind ``GridReplication/DataKind/messages``, or one of those that earlier releases publish with.
+    /// Serves a frame of the kind ``GridReplication/DataKind/messages``.
     func serve(_ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment)
         throws(WireError)
     {
-        guard message.kind == DataKind.messages else {
-            let isSharded = message.kind == DataKind.publishToShard
-            return replica.inbox.deliver(unnumbered: try reader.readChannelMessage(isSharded: isSharded))
-        }
         let (source, target) = (try reader.readNodeID(), try reader.readNodeID())
         guard !replica.forgotten.contains(source) else { return }
         let (request, link) = (message.header.request, message.link)

@@ -50,13 +50,13 @@ struct MessageSender: ~Copyable {
             case .everybody:
                 local.append(publication.numbered(NumberedMessage.anyReport))
                 for member in ownership.others {
-                    append(publication, NumberedMessage.anyReport, for: member, over: rpc, at: now.instant)
+                    append(publication, NumberedMessage.anyReport, for: member, at: now.instant)
                 }
             case .listed(let peers, let localReportNumber):
                 if let localReportNumber { local.append(publication.numbered(localReportNumber)) }
                 for peer in peers {
                     if let member = index(of: peer.id) {
-                        append(publication, peer.reportNumber, for: member, over: rpc, at: now.instant)
+                        append(publication, peer.reportNumber, for: member, at: now.instant)
                     } else if peer.reportNumber != NumberedMessage.anyReport {
                         replica.publications.countDropped(1)
                     }
@@ -67,15 +67,13 @@ struct MessageSender: ~Copyable {
         advance(streams.indices, released: publications, over: &rpc, at: now)
     }
 
-    /// Sends a report by the route of the messages; returns `false` if the member is unknown or of an earlier release.
+    /// Sends a report by the route of the messages; returns `false` if the member is unknown.
     mutating func send(
         _ report: ClientReport, to id: NodeID, answering query: ClusterQueryID, over rpc: inout PeerRPC,
         at now: Moment
     ) -> Bool {
         followOwnership(over: &rpc)
-        guard let member = index(of: id), rpc.member(member, of: ownership, supports: .messageBatches) else {
-            return false
-        }
+        guard let member = index(of: id) else { return false }
         open(member)
         streams[Int(member)]?.append(report, answering: query)
         advance([Int(member)], over: &rpc, at: now)
@@ -117,11 +115,9 @@ struct MessageSender: ~Copyable {
     }
 
     private mutating func append(
-        _ publication: Publication, _ reportNumber: UInt64, for member: UInt16, over rpc: borrowing PeerRPC,
+        _ publication: Publication, _ reportNumber: UInt64, for member: UInt16,
         at now: Instant
     ) {
-        guard !publication.message.isSharded || rpc.member(member, of: ownership, supports: .shardChannels)
-        else { return }
         open(member)
         let queue = replica.publications
         guard publication.isPaced || streams[Int(member)]?.byteCount ?? 0 < queue.maximumByteCount else {

@@ -41,8 +41,6 @@ struct MessageStream: Sendable {
     private var entries = Queue<Entry>()
     private var reports: [Report] = []
     private var flight: Flight?
-    /// Whether the member takes batches; it is remembered, because a member that has just left seems to support nothing.
-    private var confirms = false
     private var prefersDetour = false
     /// Grows with each detour that failed: another member is asked then.
     private var attempt = 0
@@ -73,13 +71,7 @@ struct MessageStream: Sendable {
         supervise(configuration, over: &rpc, at: now)
         if flight == nil, !isEmpty, pausedUntil <= now.instant {
             if rpc.links.isConnected(to: address), !rpc.isSilent(address, at: now) { isOutOfReach = false }
-            confirms =
-                confirms || rpc.member(behind: outbox, in: replica.ownership, supports: .messageBatches)
-            if confirms {
-                sendBatch(at: replica, configuration, over: &rpc, now: now)
-            } else {
-                sendUnconfirmed(configuration, over: &rpc, at: now)
-            }
+            sendBatch(at: replica, configuration, over: &rpc, now: now)
         }
         if isOutOfReach {
             // A report that is due is sent first, since only an answer shows that the member is back.
@@ -177,27 +169,8 @@ struct MessageStream: Sendable {
         rpc.probe(address, at: now)
         let intermediary = Intermediary.choose(for: outbox, attempt: attempt, in: ownership) {
             rpc.mayAnswer($0.address, at: now)
-                && rpc.member(behind: $0, in: ownership, supports: .messageBatches)
         }
         return intermediary ?? (isPossible ? address : nil)
-    }
-
-    /// Sends to a member of an earlier release, which confirms nothing.
-    private mutating func sendUnconfirmed(
-        _ configuration: DataPlaneConfiguration, over rpc: inout PeerRPC, at now: Moment
-    ) {
-        endReports(over: &rpc)
-        guard !rpc.isUnreachable(address, at: now) else { return pause(configuration, at: now.instant) }
-        isOutOfReach = rpc.isSilent(address, at: now)
-        while let message = entries.elements.first?.numbered.message {
-            guard rpc.links.canSend(to: address, at: now.instant) else {
-                rpc.probe(address, at: now)
-                return pausedUntil = now.instant + configuration.probeDelay
-            }
-            let kind = message.isSharded ? DataKind.publishToShard : DataKind.publish
-            rpc.tell(address, kind: kind, at: now) { $0.write(message) }
-            removeFirst()
-        }
     }
 
     // MARK: Giving up

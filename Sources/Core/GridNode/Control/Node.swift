@@ -41,7 +41,7 @@ package struct Node: ~Copyable, LinkOwner {
         static let handoffQuestion: UInt8 = 22
         /// The same fingerprint, sent only if the handoff is delivered.
         ///
-        /// A member that misses another one adds the byte 1, and answers only a peer with the capability for handoff reports.
+        /// A member that misses another one adds the byte 1.
         static let handoffAnswer: UInt8 = 23
         /// A ``GridReplication/StampedSetting``.
         static let setting: UInt8 = 24
@@ -266,9 +266,6 @@ package struct Node: ~Copyable, LinkOwner {
         let named = members.first { $0.id.name.utf8.elementsEqual(name.utf8) }
         guard named?.state.isLive != true else { return .isLive }
         guard let member = named?.id ?? tombstones.missingMember(named: name) else { return .unknown }
-        guard members.allSatisfy({ !$0.state.isLive || $0.capabilities.contains(.forgetting) }) else {
-            return .unsupported
-        }
         let wall = replica.followClock(at: now)
         // A new process is told of only some missing members, but its view has all of them.
         let absent = members.filter { ($0.state.isDead || $0.state == .suspect) && !$0.wantsNoSlots }.map(
@@ -354,7 +351,7 @@ package struct Node: ~Copyable, LinkOwner {
             }
             fenceGossip.exchange(of: replica, on: link, through: &links, at: now)
             settingGossip.tell(replica.settings, on: link, through: &links)
-            if replica.forgotten.revision != 0, links.capabilities(of: link).contains(.forgetting) {
+            if replica.forgotten.revision != 0 {
                 forgottenGossip.tell(
                     replica.forgotten.revision, kind: MessageKind.forgotten, on: link, through: &links,
                     replica.forgotten.write)
@@ -396,8 +393,7 @@ package struct Node: ~Copyable, LinkOwner {
         case MessageKind.handoffQuestion:
             let placement = try reader.readUInt64()
             let knowsEverybody = handoff.knowsEverybody
-            guard let peer = links.peer(of: link), handoff.isDelivered(to: peer, placedAs: placement),
-                knowsEverybody || links.capabilities(of: link).contains(.handoffReports)
+            guard let peer = links.peer(of: link), handoff.isDelivered(to: peer, placedAs: placement)
             else { return }
             _ = links.answer(kind: MessageKind.handoffAnswer, on: link) {
                 $0.write(placement)

@@ -53,8 +53,8 @@ extension SeedRefusal.Reason {
         case .otherTransport: "network.type differs"
         case .handshake(.otherCluster): "cluster_name differs"
         case .handshake(.otherSettings): "replica_count, virtual_nodes or storage.max_value_mb differs"
-        case .handshake(.unsupportedVersion), .handshake(.malformedHello), .handshake(.sameNode):
-            "the protocol versions differ"
+        case .handshake(.unsupportedVersion): "the releases are too far apart; " + LinkRefusal.upgradePath
+        case .handshake(.malformedHello), .handshake(.sameNode): "the protocol versions differ"
         }
     }
 }

@@ -43,7 +43,7 @@ struct OwedCopy {
     ) {
         guard let (version, prior) = writes else { return replies.write(RequestBatch.Copy.none.rawValue) }
         EntryNodeCopy.visit(
-            version, prior, ofKey: key, in: slot, isOperand: isOperand, takesScattered: true, from: store
+            version, prior, ofKey: key, in: slot, isOperand: isOperand, from: store
         ) { copy, metadata, stored in
             let byteCount = if case .delta(let delta) = copy { delta.pieces.byteCount } else { stored.count }
             guard byteCount <= room else { return replies.write(RequestBatch.Copy.withheld.rawValue) }

@@ -58,7 +58,7 @@ struct RequestBatch: Sendable {
         case held = 2
         /// The length of the value follows, and a ``StoredForm`` with the part that was asked for.
         case part = 3
-        /// An ``UpdateAnswer`` and a ``Copy`` follow.
+        /// The answer, as `AnswerTag` lays it out, and a ``Copy`` follow.
         case decided = 4
         /// Not a reply of its own: the marks of the sender's partition history follow, once, before the first old entry.
         case marks = 5
@@ -102,7 +102,7 @@ struct RequestBatch: Sendable {
     /// Whether a request may be hedged.
     private(set) var hasOwnerReads = false
     /// The capabilities that the receiver needs for this batch.
-    private(set) var capabilities = Capabilities.requestBatches
+    private(set) var capabilities = Capabilities.required
 
     var byteCount: Int { keys.count + fields.count }
 
@@ -115,7 +115,6 @@ struct RequestBatch: Sendable {
         fields.write(task.rawValue)
         fields.write(floor)
         floors.append((items.count, floor))
-        capabilities.insert(.zones)
     }
 
     /// - Precondition: the key is valid.
@@ -129,7 +128,6 @@ struct RequestBatch: Sendable {
         if request.isFollower {
             let task: Task = .follower
             fields.write(task.rawValue)
-            capabilities.insert(.requestChains)
         }
         let task: Task
         var operandByteCount = 0
@@ -140,23 +138,18 @@ struct RequestBatch: Sendable {
             case .primary: task = ticket == 0 ? .readAtPrimary : .copyAtPrimary
             case .ordered: task = .orderedRead
             }
-            if ticket != 0 { capabilities.insert(.copyLeases) }
             fields.write(part, behind: task.rawValue)
         case .update(let rule, _):
             task = wantsCopy ? .updateAndCopy : .update
             fields.write(task.rawValue)
             fields.write(rule, operand: operand)
             if rule.hasOperand { operandByteCount = operand.count }
-            if rule.editsBits { capabilities.insert(.bitFields) }
-            if rule.boundsCounter { capabilities.insert(.counterBounds) }
             if rule.sparesLock { capabilities.insert(.sparedLocks) }
-            if rule.labelling != .none { capabilities.insert(.copyLeases) }
         case .script(let isReadOnly, _):
             task = isReadOnly ? .readOnlyScript : wantsCopy ? .scriptAndCopy : .script
             fields.write(task.rawValue)
             fields.writeCountedBytes(operand)
             operandByteCount = operand.count
-            capabilities.insert(.scripts)
         }
         let (keyEnd, end) = (keys.count, fields.count)
         items.append(
@@ -183,7 +176,7 @@ struct RequestBatch: Sendable {
         if !floors.isEmpty { floors.removeAll(keepingCapacity: true) }
         keys.removeAll()
         fields.removeAll()
-        (isFull, hasOwnerReads, capabilities) = (false, false, .requestBatches)
+        (isFull, hasOwnerReads, capabilities) = (false, false, .required)
     }
 
     /// Copies the request at `index` out of the batch, so that it can be sent on its own.

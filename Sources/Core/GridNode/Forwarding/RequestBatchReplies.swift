@@ -95,8 +95,8 @@ struct RequestBatchReplies {
             }
             return .told(byteCount == nil ? answer : answer.asPart(ofByteCount: byteCount))
         case (.decided, .update), (.decided, .script):
-            guard case .decided(let answer) = try reader.readUpdateAnswer(),
-                item.request.action.isAnswered(by: answer)
+            let answer = try reader.readUpdateAnswer()
+            guard item.request.action.isAnswered(by: answer)
             else { break }
             let (isRead, mayRemove) = item.request.action.effects
             if !isRead {

@@ -211,7 +211,7 @@ struct RequestBatchServer: ~Copyable {
                 return
             }
             if _slowPath(rule.mayLeaveGap),
-                postponeGap(of: rule, operand, in: key, on: link, of: rpc.links, at: wall)
+                postponeGap(of: rule, operand, in: key, at: wall)
             {
                 return
             }
@@ -331,7 +331,7 @@ struct RequestBatchServer: ~Copyable {
         switch result {
         case .found:
             if withheldByteCount > 0 {
-                return postpone(byteCount: withheldByteCount, on: link, of: rpc.links)
+                return postpone(byteCount: withheldByteCount)
             }
         case .missing: replies.write(RequestBatch.Reply.nothing.rawValue)
         case .unsettled, .obstructed:
@@ -357,23 +357,22 @@ struct RequestBatchServer: ~Copyable {
         let valueByteCount =
             key.isEmpty ? 0 : AnswerEstimate(replica: replica, wall: wall).stringByteCount(ofKey: key)
         guard !RequestPostponement.isTooLarge(byteCount: valueByteCount, on: link, of: links) else {
-            return postpone(byteCount: valueByteCount, on: link, of: links)
+            return postpone(byteCount: valueByteCount)
         }
         return
             (isLate || replies.count >= Self.maximumByteCount
             || RequestPostponement.isBackedUp(link, of: links))
-            && postpone(byteCount: decidedByteCount, on: link, of: links)
+            && postpone(byteCount: decidedByteCount)
     }
 
     /// Postpones an edit that would make its string much longer than the request is.
     @inline(never)
     private mutating func postponeGap(
-        of rule: UpdateRule, _ operand: Span<UInt8>, in key: Span<UInt8>, on link: LinkID,
-        of links: borrowing LinkTable, at wall: WallTime
+        of rule: UpdateRule, _ operand: Span<UInt8>, in key: Span<UInt8>, at wall: WallTime
     ) -> Bool {
         let byteCount = AnswerEstimate(replica: replica, wall: wall)
             .gapByteCount(before: rule.offset(with: operand), inKey: key)
-        return byteCount > 0 && postpone(byteCount: byteCount, on: link, of: links)
+        return byteCount > 0 && postpone(byteCount: byteCount)
     }
 
     /// Postpones a request that has changed nothing, and whose answer is too large; the size was not known before it ran.
@@ -386,13 +385,12 @@ struct RequestBatchServer: ~Copyable {
             return false
         }
         decidedByteCount = byteCount
-        return postpone(byteCount: byteCount, on: link, of: links)
+        return postpone(byteCount: byteCount)
     }
 
-    /// Writes the reply `postponed`; returns `false`, having written nothing, if the peer does not support it.
+    /// Writes the reply `postponed`; returns `true`, as its callers do for a request that is answered.
     @inline(never)
-    private mutating func postpone(byteCount: Int, on link: LinkID, of links: borrowing LinkTable) -> Bool {
-        guard links.capabilities(of: link).contains(.postponements) else { return false }
+    private mutating func postpone(byteCount: Int) -> Bool {
         replies.write(RequestBatch.Reply.postponed.rawValue)
         replies.writeCount(byteCount)
         return true
@@ -412,7 +410,7 @@ struct RequestBatchServer: ~Copyable {
         let start = replies.count
         defer { decidedByteCount = replies.count &- start }
         replies.write(RequestBatch.Reply.decided.rawValue)
-        replies.write(UpdateAnswer.decided(answer))
+        replies.write(answer)
         hasExecuted = true
         guard let version else { return replies.write(RequestBatch.Copy.none.rawValue) }
         guard isServingFollower else {

@@ -95,11 +95,7 @@ struct RequestBatcher: ~Copyable {
         else { return false }
         var index = Int(node) < positions.count ? positions[Int(node)] : .max
         var followerCount = 0
-        if case .first(let wanted) = request.chainPlace, near == nil,
-            ownership.capabilities[Int(node)].contains(.requestChains)
-        {
-            followerCount = Int(wanted)
-        }
+        if case .first(let wanted) = request.chainPlace, near == nil { followerCount = Int(wanted) }
         if index >= open.count || open[index].node != node || open[index].ownership !== ownership
             || open[index].batch.isFull
             || followerCount > 0 && open[index].batch.items.count + followerCount >= RequestBatch.maximumCount
@@ -178,7 +174,7 @@ struct RequestBatcher: ~Copyable {
             // Under the concern `local`, only a change that does not depend on the entry bypasses the primary.
             guard concern == .one || rule.isRead || concern == .local && !rule.isUnconditional,
                 rule.labelling != .leasing || !replica.waits.isAwaited(key),
-                !rule.operates || replica.collections.isOpen && !replica.waits.isAwaited(key),
+                !rule.operates || !replica.waits.isAwaited(key),
                 operandByteCount <= replica.store.maximumValueByteCount(forKey: key)
             else { return false }
         }
@@ -219,7 +215,7 @@ struct RequestBatcher: ~Copyable {
         }
     }
 
-    /// Returns `false` when the member takes no batches, or has stalled.
+    /// Returns `false` when the member is not connected, lacks a capability, or has stalled.
     private mutating func send(
         _ pending: inout Pending, as key: Key, hedgedBy reads: borrowing ReadCoordinator,
         over rpc: inout PeerRPC, at now: Moment

@@ -159,13 +159,13 @@ struct SharedPolls: ~Copyable {
         return questions
     }
 
-    /// Returns `nil` for an owner that lacks shared polls, or is so slow or distant that it would delay the whole batch.
+    /// Returns `nil` for an owner that is not connected, or is so slow or distant that it would delay the whole batch.
     private func ask(
         _ question: HolderQuestion, about batch: RequestBatch, _ key: Key, _ ownership: Ownership,
         over rpc: inout PeerRPC, at now: Moment
     ) -> PeerRequest.Key? {
         let (address, keys) = (ownership.addresses[Int(question.node)], batch.keys)
-        guard rpc.links.capabilities(at: address)?.contains(.sharedPolls) == true,
+        guard rpc.links.isConnected(to: address),
             !rpc.isStalled(address, at: now),
             rpc.proximity.roundTrip(to: address) * 5 < configuration.probeDelay
         else { return nil }

@@ -87,10 +87,7 @@ package struct Lease: Sendable {
 
     private func marking(_ lease: ItemMark.Lease?) -> EntryUpdate {
         var marked = replaced?.parsedLabel ?? label
-        marked.mark =
-            replica.ownership.membersWithoutItemMarks.isEmpty
-            ? .item(ItemMark(writeStamp: token, isStale: mark.isStale, lease: lease))
-            : lease.map { .lease(holder: $0.holder, end: $0.end) }
+        marked.mark = .item(ItemMark(writeStamp: token, isStale: mark.isStale, lease: lease))
         return EntryUpdate(leasing: key, if: condition, replaced, behind: marked)
     }
 

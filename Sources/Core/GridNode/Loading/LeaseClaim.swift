@@ -124,7 +124,7 @@ package struct LeaseClaim: Sendable {
         var leased = replaced?.parsedLabel ?? label
         let (holder, end) = (OriginTag(of: ownership.table.members[Int(index)].id), wall + duration)
         failureCount = entry?.failedLoads?.count ?? 0
-        let isTakeover = keepsToken && entry?.heldLease != nil && ownership.membersWithoutItemMarks.isEmpty
+        let isTakeover = keepsToken && entry?.heldLease != nil
         if var mark = (isTakeover ? entry : marksItem ? replaced : nil)?.itemMark {
             mark.lease = ItemMark.Lease(holder: holder, end: end)
             if isTakeover, failureCount > 0, case .stale = entry?.standing(at: wall) { mark.isStale = true }

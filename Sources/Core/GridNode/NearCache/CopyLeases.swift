@@ -40,7 +40,6 @@ struct CopyLeases: ~Copyable {
 
     /// Starts to renew the lease with a member; this plane must have claimed the renewal.
     mutating func begin(with node: UInt16, in ownership: Ownership, over rpc: inout PeerRPC, at now: Moment) {
-        guard rpc.member(node, of: ownership, supports: .copyLeases) else { return }
         let renewal = Renewal(
             source: ownership.copySources[Int(node)], address: ownership.addresses[Int(node)],
             usedAt: now.instant)

@@ -49,7 +49,7 @@ final class CopySource: Sendable {
     ///
     /// The lease counts from the time of this node's request, not of the message, which may have waited through a suspend.
     func receive(_ message: InvalidationMessage, at now: Instant) -> Bool {
-        guard let position = message.position else { return false }
+        let position = message.position
         return state.withLock { state in
             guard !state.isClosed else { return false }
             let former = exchange(&state.position, with: position)

@@ -56,7 +56,7 @@ struct RequestPostponement {
             return !forwarded.isForUser && isCrowded(links, at: replica) ? 0 : nil
         case .ifLarge:
             var isBackedUp = false
-            if case .peer(let link, _, _) = forwarded.client { isBackedUp = Self.isBackedUp(link, of: links) }
+            if case .peer(let link, _) = forwarded.client { isBackedUp = Self.isBackedUp(link, of: links) }
             var limit = isBackedUp ? smallByteCount : largeByteCount
             if forwarded.hasSeveralSlots, !forwarded.isForUser {
                 limit = min(limit, jointByteCount(at: replica))

@@ -7,7 +7,7 @@ import GridReplication
 ///
 /// The wait for a handoff ends as soon as all members have confirmed that, unless one of them misses a member. Otherwise it ends
 /// after a long silence, but not for the slots of a member that has yet to confirm, because a bad link can carry probes but no
-/// handoff. Members without the capability for handoff reports may never confirm, and are not waited for.
+/// handoff.
 struct HandoffPoll: Sendable {
     /// How many members are asked at once; in a larger cluster they take turns.
     private static let membersAtOnce = 64
@@ -23,14 +23,14 @@ struct HandoffPoll: Sendable {
     private let marks: [UInt64?]
     /// The members that have yet to confirm their delivery at a time when no member was missing.
     private var unconfirmed: [UInt16]
-    /// For each member, whether it has the capability for handoff reports and has not confirmed its delivery yet.
+    /// For each member, whether it has yet to confirm its delivery.
     private var isAwaited: [Bool]
 
     /// Begins after the handoffs for `ownership` have been put into its outboxes.
     init(_ ownership: Ownership, at now: Instant) {
         self.ownership = ownership
         marks = ownership.outboxes.map { $0?.mark }
-        isAwaited = Self.reporters(in: ownership)
+        isAwaited = ownership.outboxes.map { $0 != nil }
         unconfirmed = ownership.others
         if !unconfirmed.isEmpty { dueAt = now + Self.delay }
     }
@@ -51,11 +51,7 @@ struct HandoffPoll: Sendable {
     /// This node may have missed changes: what members have said no longer counts, and they cannot end the wait early.
     mutating func awaitAgain() {
         stop()
-        isAwaited = Self.reporters(in: ownership)
-    }
-
-    private static func reporters(in ownership: Ownership) -> [Bool] {
-        zip(ownership.outboxes, ownership.capabilities).map { $0 != nil && $1.contains(.handoffReports) }
+        isAwaited = ownership.outboxes.map { $0 != nil }
     }
 
     /// Whether a member has confirmed everything that this node had for it under that placement.

@@ -91,8 +91,7 @@ struct OwnershipChange {
         }
         for case let (member, outbox?) in new.outboxes.enumerated() {
             if isPostponed[member] { outbox.postponeLaterHandoffs(until: postponedUntil) }
-            // A member that does not wait for the reports of former owners would take the silence for the end of the handoff.
-            guard let returnDueAt, new.capabilities[member].contains(.handoffReports) else { continue }
+            guard let returnDueAt else { continue }
             later[member].formUnion(exchange(&first[member], with: SlotSet()))
             outbox.postponeLaterHandoffs(until: returnDueAt)
         }

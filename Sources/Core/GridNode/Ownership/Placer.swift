@@ -49,17 +49,12 @@ struct Placer: Sendable {
             NodeID(name: String(address.description.prefix(255)), epoch: 0)
         }
         // A guest is never missed, because it has accepted no writes that it could return with.
-        let admitsGuests = members.admitsGuests
         replica.completeness.absentees =
-            members.filter { $0.state.isDead && !(admitsGuests && $0.wantsNoSlots) }.map(\.id) + strangers
+            members.filter { $0.state.isDead && !$0.wantsNoSlots }.map(\.id) + strangers
         // A member that has crashed is marked as left, too, when another one takes its address. It has given no notice.
         replica.completeness.noteLeavers(
             members.filter { $0.state == .left && leavers.contains($0.id) }.map(\.id))
         leavers.removeAll { leaver in !live.contains { $0.id == leaver } }
-        replica.collections.note(
-            olderMembers: live.filter { !$0.capabilities.contains(.collections) }.map(\.id))
-        replica.collections.note(
-            membersWithoutFieldExpiry: live.filter { !$0.capabilities.contains(.fieldExpiry) }.map(\.id))
         CollectionEntries(of: replica.store).note(
             areTransferredInParts: live.allSatisfy { $0.capabilities.contains(.collectionParts) })
         var ring = live.ringMembers(without: isLeaving || membership.isStandingBack ? [own] : [])

@@ -147,15 +147,11 @@ struct ClusterQueries: ~Copyable {
         switch step {
         case nil:
             resume(barrier.begin(for: key, over: &rpc, at: now), over: &rpc, at: now)
-        case .ask(let member, .snapshots)
-        where !ownership.hosts.contains(member) || !rpc.member(member, of: ownership, supports: .snapshots):
+        case .ask(let member, .snapshots) where !ownership.hosts.contains(member):
             receive(.snapshots([]), for: key, over: &rpc, at: now)
         case .ask(let member, .setting(let setting))
         where !rpc.member(member, of: ownership, supports: setting.name.capability):
             finish(key, with: .success(ClusterQueryResults()), into: &rpc.effects)
-        case .ask(let member, .clientReport)
-        where !rpc.member(member, of: ownership, supports: .clientReports):
-            receive(.serves(nil), for: key, over: &rpc, at: now)
         case .ask(let member, let question):
             let purpose = PeerRequest.Purpose.clusterQuery(key)
             let request = rpc.ask(

@@ -13,7 +13,7 @@ private enum Flag {
 }
 
 extension WireWriter {
-    /// Writes the tally's options at the end of a barrier request; a member of 0.3.0 skips them.
+    /// Writes the tally's options at the end of a barrier request.
     mutating func write(tallyTerms options: ReplicaTally.Terms?) {
         guard let options else { return }
         write(
@@ -24,7 +24,7 @@ extension WireWriter {
         if let placement = options.placement { write(placement) }
     }
 
-    /// Without a count, a final answer stands for all owners and any other for none, as in 0.3.0.
+    /// Without a count, a final answer stands for all owners and any other for none.
     mutating func write(barrierAnswer answer: ReplicaCount) {
         write(UInt8(answer.isFinal ? 1 : 0))
         if answer != .everything, answer != .unknown { writeCount(answer.count) }

@@ -92,11 +92,10 @@ struct DeliveryBarrier: ~Copyable {
         -> ClusterQueries.Key?
     {
         let ownership = replica.ownership
-        let others = ownership.others.filter { rpc.member($0, of: ownership, supports: .ordering) }
         let (removalCount, end) = (replica.recentWrites.removalCount, now.instant + silenceLimit)
         let wait = Wait(
             waiter: .clusterQuery(clusterQuery, removalCount: removalCount), endsAt: end, givesUpAt: end,
-            local: localPart(nil), questions: [], round: PeerRound(asking: others, in: ownership),
+            local: localPart(nil), questions: [], round: PeerRound(asking: ownership.others, in: ownership),
             result: .everything)
         return begin(wait, over: &rpc, at: now)
     }
@@ -108,11 +107,7 @@ struct DeliveryBarrier: ~Copyable {
         let ownership = replica.ownership
         var questions: [Question] = []
         var result = ReplicaCount(count: 0, isFinal: true)
-        if let planned = plan(question, in: ownership),
-            planned.allSatisfy({
-                $0.node == ownership.localIndex || rpc.member($0.node, of: ownership, supports: .ordering)
-            })
-        {
+        if let planned = plan(question, in: ownership) {
             let allCount = max(0, ownership.table.ownerCount - 1)
             questions = planned.filter { $0.knownCount < question.wantedCount }
             let knownCount = planned.map(\.knownCount).filter { $0 >= question.wantedCount }.reduce(

@@ -24,7 +24,7 @@ struct FenceGossip: Sendable {
             receive(fences, at: replica, now: now)
         }
         let revision = replica.store.flushRevision
-        guard revision != 0, links.capabilities(of: link).contains(.flushFences) else { return }
+        guard revision != 0 else { return }
         told.tell(revision, kind: Node.MessageKind.fences, on: link, through: &links) {
             $0.write(replica.store.flushFences)
         }

@@ -49,13 +49,6 @@ struct FlushCoordinator: ~Copyable {
     /// Begins to flush one logical database, or all; the answer is a ``CompletedQuery``.
     mutating func begin(_ id: ClusterQueryID, of space: KeySpace?, over rpc: inout PeerRPC, at now: Moment) {
         let round = roundOfEverybody()
-        guard round.waitingNodes.allSatisfy({ rpc.member($0, of: round.ownership, supports: .flushFences) })
-        else {
-            var findings = ClusterQueryResults()
-            findings.isUnsupported = true
-            return rpc.effects.completedQueries.append(
-                CompletedQuery(clusterQuery: id, result: .success(findings)))
-        }
         let name = replica.clock.stamp(at: now.wall)
         hold(for: name, at: now)
         let key = flushes.insert(
@@ -148,7 +141,6 @@ struct FlushCoordinator: ~Copyable {
     ) {
         let (name, fences, ownership) = (flush.name, flush.fences, flush.round.ownership)
         flush.round.advance(isOverdue: isOverdue, over: &rpc, at: now) { node, rpc in
-            guard rpc.member(node, of: ownership, supports: .flushFences) else { return nil }
             let request = rpc.ask(
                 ownership.addresses[Int(node)], kind: DataKind.flush, purpose: .flush(key, node: node),
                 at: now

@@ -114,7 +114,7 @@ extension LinkOwner where Self: ~Copyable {
             }
             return try receiveMessage(kind: kind, payload, on: link, at: now, into: &effects)
         }
-        if kind == HandshakeKind.fragment, links.capabilities(of: link).contains(.fragments) {
+        if kind == HandshakeKind.fragment, links.isEstablished(link) {
             return try receiveFragment(payload, on: link, at: now, into: &effects)
         }
         let lost = links.receiveHandshake(

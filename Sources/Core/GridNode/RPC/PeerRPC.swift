@@ -108,7 +108,7 @@ struct PeerRPC: ~Copyable {
         let isSent: Bool
         if _slowPath(spansZones) {
             let (kind, bytes) = encode(
-                kind: kind, header, to: links.address(of: link), links.capabilities(of: link), payload)
+                kind: kind, header, to: links.address(of: link), payload)
             isSent = links.answer(kind: kind, on: link, by: deadline) { $0.writeBytes(bytes.span) }
         } else {
             isSent = links.answer(kind: kind, on: link, by: deadline) { writer in
@@ -142,8 +142,7 @@ struct PeerRPC: ~Copyable {
     /// Skips a message that only a newer version understands, and tells its sender if that waits for an answer.
     mutating func decline(kind: UInt8, _ header: DataHeader, on link: LinkID, at now: Moment) {
         statistics.skippedMessageCount += 1
-        guard DataKind.isRequest(kind), header.request != 0,
-            links.capabilities(of: link).contains(.unsupportedReply)
+        guard DataKind.isRequest(kind), header.request != 0
         else { return }
         reply(kind: DataKind.unsupported, to: header.request, on: link, at: now) { $0.write(kind) }
     }
@@ -157,7 +156,7 @@ struct PeerRPC: ~Copyable {
         if _slowPath(spansZones) {
             guard links.canSend(to: address, isBulk: isBulk, at: now.instant) else { return nil }
             let (kind, bytes) = encode(
-                kind: kind, header, to: address, links.capabilities(at: address) ?? [], payload)
+                kind: kind, header, to: address, payload)
             return links.send(
                 kind: kind, to: address, bulkWindow: window, at: now.instant, into: &effects.links
             ) {
@@ -174,7 +173,7 @@ struct PeerRPC: ~Copyable {
     /// Writes a message, compresses it if it is for another zone, and counts its bytes.
     @inline(never)
     private func encode(
-        kind: UInt8, _ header: DataHeader, to address: NodeAddress?, _ capabilities: Capabilities,
+        kind: UInt8, _ header: DataHeader, to address: NodeAddress?,
         _ payload: (inout WireWriter) -> Void
     ) -> (kind: UInt8, payload: [UInt8]) {
         var writer = WireWriter(reservingByteCount: 256)
@@ -182,7 +181,7 @@ struct PeerRPC: ~Copyable {
         payload(&writer)
         var message = (kind: kind, payload: writer.takeBytes())
         guard let zone = zone(at: address) else { return message }
-        if !zone.isLocal, capabilities.contains(.zones),
+        if !zone.isLocal,
             let compressed = CompressedMessage.payload(kind: kind, message.payload)
         {
             message = (DataKind.compressed, compressed)
@@ -246,16 +245,6 @@ struct PeerRPC: ~Copyable {
             links.capabilities(at: ownership.addresses[Int(node)])
             ?? links.local.capabilities.intersection(ownership.capabilities[Int(node)])
         return known.contains(capability)
-    }
-
-    /// The same for the member behind an outbox.
-    func member(
-        behind outbox: Outbox, in ownership: @autoclosure () -> Ownership, supports capability: Capabilities
-    ) -> Bool {
-        if let known = links.capabilities(at: outbox.address) { return known.contains(capability) }
-        let ownership = ownership()
-        return ownership.table.index(of: outbox.peer).map { member($0, of: ownership, supports: capability) }
-            ?? false
     }
 
     /// Pings a member whose answer is overdue, in order to tell whether it is busy or silent.

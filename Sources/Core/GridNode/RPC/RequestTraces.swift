@@ -32,8 +32,6 @@ extension TracedRequest.Kind {
         switch messageKind {
         case DataKind.read, DataKind.boundedRead, DataKind.replicaQuery: self = .read
         case DataKind.replicate: self = .write
-        case DataKind.update: self = .update
-        case DataKind.transaction: self = .transaction
         default: return nil
         }
     }

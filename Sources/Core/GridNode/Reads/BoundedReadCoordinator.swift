@@ -200,8 +200,7 @@ struct BoundedReadCoordinator: ~Copyable {
             case .user(let key, let node):
                 receive(answer, from: node, for: key, over: &rpc, at: now)
             case .peer(let link, let request):
-                let told = rpc.links.capabilities(of: link).contains(.labels) ? answer : answer.withoutLabel
-                rpc.reply(kind: DataKind.boundedAnswer, to: request, on: link, at: now) { $0.write(told) }
+                rpc.reply(kind: DataKind.boundedAnswer, to: request, on: link, at: now) { $0.write(answer) }
             }
         }
     }

@@ -73,7 +73,7 @@ struct ReadCoordinator: ~Copyable {
             wholeByteCounts.append((form.metadata.version, wholeByteCount))
         }
 
-        /// The length of the value if `form` is only a part of it; a member of an older release sends the whole.
+        /// The length of the value if `form` is only a part of it.
         func wholeByteCount(ifPart form: StoredForm) -> Int? {
             guard case .raw = form.metadata.encoding else { return nil }
             return wholeByteCounts.first {

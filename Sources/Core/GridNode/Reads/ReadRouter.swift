@@ -103,12 +103,7 @@ struct ReadRouter {
                 $0.writeCount(byteCount)
             }
         }
-        var answer = held.answer
-        if answer.form?.metadata.isExtended == true,
-            !rpc.links.capabilities(of: message.link).contains(.labels)
-        {
-            answer = answer.withoutLabel
-        }
+        let answer = held.answer
         let isOld = answer.form.map { replica.historyCheck.isOld($0.metadata.version, at: now.wall) } ?? false
         rpc.reply(kind: DataKind.readAnswer, to: message.header.request, on: message.link, at: now) {
             $0.write(answer)

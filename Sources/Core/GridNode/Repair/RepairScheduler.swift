@@ -136,7 +136,7 @@ struct RepairScheduler: Sendable {
     ) {
         guard exchange(&comparison.isListing, with: false) else { return }
         comparison.slots = rest
-        learn(known(outcomes, over: rpc, at: now), over: &rpc, at: now)
+        learn(known(outcomes, at: now), over: &rpc, at: now)
     }
 
     mutating func noteTimeout(after age: Duration) { retransmission.expired(after: age) }
@@ -335,16 +335,10 @@ struct RepairScheduler: Sendable {
 
     /// The outcomes whose difference is known; the other slots are compared by key later.
     private mutating func known(
-        _ found: [ReplicaComparison.Outcome], over rpc: borrowing PeerRPC, at now: Moment
+        _ outcomes: [ReplicaComparison.Outcome], at now: Moment
     ) -> [ReplicaComparison.Outcome] {
-        var outcomes = found
-        let comparesKeys = rpc.member(behind: outbox, in: replica.ownership, supports: .keyComparisons)
         for index in outcomes.indices where outcomes[index].difference.isUnknown {
             let (slot, isHandoff) = (outcomes[index].slot, outcomes[index].isHandoff)
-            guard comparesKeys else {
-                outcomes[index].difference = resend(slot, at: now.wall)
-                continue
-            }
             let latest = comparison.reason == .repair ? replica.clock.latest : nil
             let keys = KeyComparison(of: slot, isHandoff: isHandoff, lostAt: outbox.lostAt, upTo: latest)
             comparison.large.append((keys, now.wall))
@@ -352,21 +346,10 @@ struct RepairScheduler: Sendable {
         return outcomes.filter { !$0.difference.isUnknown }
     }
 
-    /// Makes both sides send the whole slot, for a peer of 0.3.0 or earlier, which cannot compare by key.
-    ///
-    /// Each side refuses what it may have evicted. If this node has a veto in the slot, the peer evicts all of its copy.
-    private func resend(_ slot: KeySlot, at wall: WallTime) -> SlotDifference {
-        replica.counters.count(.slotUncompared)
-        outbox.pauseComparisons(ComparisonPause(afterResending: slot, at: wall))
-        var difference = SlotDifference(toSend: .everything, toRequest: .everything)
-        if replica.store.evictedStamp(in: slot) != 0 { difference.doubtful = .everything }
-        return difference
-    }
-
     private mutating func learn(
         _ outcomes: [ReplicaComparison.Outcome], over rpc: inout PeerRPC, at now: Moment
     ) {
-        let mayDiscard = rpc.links.capabilities(at: outbox.address)?.contains(.discarding) ?? false
+        let mayDiscard = rpc.links.isConnected(to: outbox.address)
         for outcome in outcomes where hasLapsed(outcome) {
             RepairResponder(replica: replica).discard(
                 EntryRequest(slot: outcome.slot, selection: outcome.difference.withheld, range: outcome.range)

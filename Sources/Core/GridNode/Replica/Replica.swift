@@ -36,7 +36,7 @@ package final class Replica: Sendable {
     package let publications: PublicationQueue
     package let inbox = MessageInbox()
     package let program = HostProgram()
-    package let collections = CollectionGate()
+    let collections = CollectionUse()
     let transfers = TransferRegistry()
     package let locks: KeyLocks
     package let upkeep = Upkeep()

@@ -18,8 +18,6 @@ package struct ReplicaStatistics: Hashable, Sendable {
     package var slowedWriteCount: UInt64 = 0
     /// Entries that this node found missing or outdated at one of two owners; handoffs to new owners do not count.
     package var repairedEntryCount: UInt64 = 0
-    /// Slots that were sent whole, because they were too large or too different to compare with a member of an older release.
-    package var uncomparedSlotCount: UInt64 = 0
 
     package init() {}
 }
@@ -28,11 +26,10 @@ package struct ReplicaStatistics: Hashable, Sendable {
 final class ReplicaCounters: Sendable {
     enum Event: Int {
         case accepted, applied, superseded, entryRefused, clockRefused, copyAbandoned, writeSlowed, repaired
-        case slotUncompared
     }
 
     /// One counter for each `Event`.
-    private let counts = InlineArray<9, Atomic<UInt64>> { _ in Atomic(0) }
+    private let counts = InlineArray<8, Atomic<UInt64>> { _ in Atomic(0) }
 
     @inline(__always)
     func count(_ event: Event, times: Int = 1) {
@@ -51,7 +48,6 @@ final class ReplicaCounters: Sendable {
         statistics.abandonedCopyCount = self[.copyAbandoned]
         statistics.slowedWriteCount = self[.writeSlowed]
         statistics.repairedEntryCount = self[.repaired]
-        statistics.uncomparedSlotCount = self[.slotUncompared]
         return statistics
     }
 }

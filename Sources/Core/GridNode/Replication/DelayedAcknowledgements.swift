@@ -11,17 +11,11 @@ import GridIdentity
 /// When somebody begins to wait for a delayed batch, the sender *prompts* the peer with a ping, whose answer brings the acknowledgement.
 struct DelayedAcknowledgements: Sendable {
     static let maximumDelay = Duration.milliseconds(200)
-    private static let maximumUnpromptedDelay = Duration.milliseconds(10)
     private static let smallByteCount = 2 << 10
     private static let smallBatchesPerPlace = 8
 
     private var batches: [(request: PeerRequest.Key, isSmall: Bool)] = []
     private var smallCount = 0
-
-    /// How long a receiver may delay the acknowledgements for a sender with these capabilities.
-    static func delay(forSenderWith capabilities: Capabilities) -> Duration {
-        capabilities.contains(.prompts) ? maximumDelay : maximumUnpromptedDelay
-    }
 
     /// Whether the acknowledgement of a batch may wait; not for the first batch after a pause, since no other is likely to
     /// follow.

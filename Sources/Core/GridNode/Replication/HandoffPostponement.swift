@@ -29,7 +29,6 @@ struct HandoffPostponement: Sendable {
         for member in ownership.hosts
         where member != ownership.localIndex && ownership.addresses[Int(member)] != sender
             && (isLong || !ownership.proximity.zone(of: member).isLocal)
-            && rpc.member(member, of: ownership, supports: .zones)
         {
             rpc.tell(ownership.addresses[Int(member)], kind: DataKind.postponement, at: now) { _ in }
         }

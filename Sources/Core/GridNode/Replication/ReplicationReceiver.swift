@@ -188,7 +188,7 @@ struct ReplicationReceiver: ~Copyable {
         let delay =
             isFetching
             ? CollectionTransfers.answerDelay
-            : DelayedAcknowledgements.delay(forSenderWith: rpc.links.capabilities(of: message.link))
+            : DelayedAcknowledgements.maximumDelay
         self.answer(
             message.header.request, on: message.link, with: answer,
             by: mayWait ? now.instant + delay : nil, over: &rpc, at: now)
@@ -288,10 +288,8 @@ struct ReplicationReceiver: ~Copyable {
         _ request: UInt64, on link: LinkID, with answer: BatchAnswer, by deadline: Instant? = nil,
         over rpc: inout PeerRPC, at now: Moment
     ) {
-        let isUnknown =
-            answer.receipt == .evicted && !rpc.links.capabilities(of: link).contains(.evictionReceipts)
         rpc.reply(kind: DataKind.replicated, to: request, on: link, by: deadline, at: now) {
-            $0.write((isUnknown ? .merged : answer.receipt).rawValue)
+            $0.write(answer.receipt.rawValue)
             $0.write(ownerMark: answer.isOwner)
             guard !answer.missing.isEmpty else { return $0.write(pause: answer.pause) }
             // The list of keys follows the pause field, which is left out if it is zero.

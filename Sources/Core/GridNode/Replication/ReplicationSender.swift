@@ -332,7 +332,7 @@ struct ReplicationSender: ~Copyable {
     private func askForAcknowledgement(
         of message: InvalidationMessage, _ outbox: Outbox, over rpc: inout PeerRPC, at now: Moment
     ) {
-        let purpose = PeerRequest.Purpose.invalidations(outbox, number: message.position?.number ?? 0)
+        let purpose = PeerRequest.Purpose.invalidations(outbox, number: message.position.number)
         let request = rpc.ask(outbox.address, kind: DataKind.recall, purpose: purpose, at: now) { _ in }
         guard let request else { return outbox.acknowledgeInvalidations(upTo: nil) }
         rpc.set(.request(request), at: now.instant + configuration.batchTimeout)
@@ -407,8 +407,7 @@ struct ReplicationSender: ~Copyable {
             request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
             slotByteLimit: maySendSlots(at: index, in: window, at: now.instant)
                 ? flushes[index].window.byteLimit(atMost: configuration.batchByteLimit) : 0,
-            deltas: isIndirect ? [] : rpc.links.capabilities(at: address) ?? [],
-            allowsLabels: rpc.member(behind: outbox, in: replica.ownership, supports: .labels),
+            allowsDeltas: !isIndirect && rpc.links.isConnected(to: address),
             allowsDelay: !isIndirect
                 && DelayedAcknowledgements.arePossible(
                     freePlaceCount: configuration.maximumBatchesInFlight - flushes[index].usedPlaceCount,

@@ -8,9 +8,7 @@ enum EntryNodeCopy {
     /// Only the metadata: the value is the operand of the request.
     case asSent
     case whole
-    /// A delta; unless the entry node takes a scattered one, it has at most one piece, as members of 0.2.0 require.
-    ///
-    /// For a larger change it holds only the version, and the entry node waits for replication.
+    /// A delta; for a large change it holds only the version, and the entry node waits for replication.
     case delta(ValueDelta)
 
     /// Calls `body` once, with the entry as it is now.
@@ -20,12 +18,12 @@ enum EntryNodeCopy {
     @inline(__always)
     static func visit(
         _ version: Version, _ delta: PriorVersion?, ofKey key: Span<UInt8>, in slot: KeySlot, isOperand: Bool,
-        takesDeltas: Bool = true, takesScattered: Bool = false, room: Int = .max, from store: ShardedStore,
+        room: Int = .max, from store: ShardedStore,
         _ body: (EntryNodeCopy, EntryMetadata, _ stored: Span<UInt8>) -> Void
     ) {
-        if let delta, !delta.isOfCollection, takesDeltas,
+        if let delta, !delta.isOfCollection,
             let form = difference(
-                ofKey: key, in: slot, since: delta.version, isScattered: takesScattered, room: room,
+                ofKey: key, in: slot, since: delta.version, room: room,
                 from: store)
         {
             return body(.delta(form), form.metadata, Span())
@@ -47,12 +45,12 @@ enum EntryNodeCopy {
 
     @inline(never)
     private static func difference(
-        ofKey key: Span<UInt8>, in slot: KeySlot, since base: Version, isScattered: Bool, room: Int,
+        ofKey key: Span<UInt8>, in slot: KeySlot, since base: Version, room: Int,
         from store: ShardedStore
     ) -> ValueDelta? {
         let fingerprint = store.fingerprint(of: key, in: slot)
-        return ValueDelta(ofKey: key, fingerprint, since: base, isScattered: true, in: store).map {
-            $0.pieces.count > 1 && !isScattered || $0.pieces.byteCount > room
+        return ValueDelta(ofKey: key, fingerprint, since: base, in: store).map {
+            $0.pieces.byteCount > room
                 ? ValueDelta(offering: $0.metadata) : $0
         }
     }

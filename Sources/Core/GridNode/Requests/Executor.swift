@@ -332,9 +332,7 @@ package struct Executor: Sendable {
             Self.admits(
                 key, in: slot, isOrdered: executionGuard.isOrdered, isWrite: !rule.isRead, replica,
                 at: decision.wall),
-            rule.operates
-                ? replica.collections.isOpen
-                : !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key)
+            rule.operates || !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key)
         else { return false }
         if rule.sparesLock { try spareLock(key, fingerprint, at: decision.wall) }
         let directWrite = Self.beginWrite(ifLeaving: replica)

@@ -33,7 +33,7 @@ struct ScriptExecutor {
         var (outcome, stop) = (Outcome(), Stop?.some(.declined))
         // The runner is fetched before the shard is locked, because other threads call the store while they
         // hold the lock of `clients`.
-        if let runner = replica.clients.scriptRunner, replica.collections.isOpen {
+        if let runner = replica.clients.scriptRunner {
             replica.store.hold(keys, in: slot, at: wall) { shard in
                 do throws(Stop) {
                     outcome = try run(

@@ -49,7 +49,7 @@ struct TransactionExecutor {
         guard hasRoom(for: transaction) else { throw .outOfMemory }
         let operation = KeyOperation.transaction(transaction)
         let access = operation.access
-        if operation.needsCollections { replica.collections.noteUse() }
+        if operation.usesCollections { replica.collections.noteUse() }
         var evaluator = TransactionEvaluator(
             transaction, watching: replica.watchedAbsences, validatedIn: isValidated ? store : nil, at: wall,
             maximumValueByteCount: store.configuration.maximumValueByteCount,

@@ -126,7 +126,7 @@ struct FenceExchange: ~Copyable {
         defer { peers[index] = peer }
         let (fences, end) = replica.tags.fences.fences(
             after: peer.confirmedPosition, limit: Self.fencesAtOnce)
-        guard rpc.member(node, of: ownership, supports: .labels), end > peer.confirmedPosition else {
+        guard end > peer.confirmedPosition else {
             peer.isDue = false
             return
         }

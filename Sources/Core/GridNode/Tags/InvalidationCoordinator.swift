@@ -53,7 +53,7 @@ struct InvalidationCoordinator: ~Copyable {
         let key = invalidations.insert(
             Invalidation(
                 id: id, tags: tags, timesOutAt: now.instant + configuration.failoverTimeout,
-                endsAt: now.instant + configuration.writeTimeout, stamp: stamp, round: round(over: rpc)))
+                endsAt: now.instant + configuration.writeTimeout, stamp: stamp, round: roundOfOthers()))
         timetable.add(key, at: now.instant + Self.pause)
         advance(key, isOnTime: false, over: &rpc, at: now)
     }
@@ -137,7 +137,7 @@ struct InvalidationCoordinator: ~Copyable {
             } else {
                 return finish(key, with: invalidation.isClockRefused ? .clockTooFarAhead : nil, over: &rpc)
             }
-            (invalidation.round, invalidation.isViewDisputed) = (self.round(over: rpc), false)
+            (invalidation.round, invalidation.isViewDisputed) = (roundOfOthers(), false)
         }
         invalidations[key] = invalidation
         guard invalidation.endsAt <= now.instant else { return }
@@ -175,14 +175,9 @@ struct InvalidationCoordinator: ~Copyable {
         }
     }
 
-    /// A round of the members that support labels; the others are never sent a tagged entry.
-    private func round(over rpc: borrowing PeerRPC) -> PeerRound {
+    private func roundOfOthers() -> PeerRound {
         let ownership = replica.ownership
-        var nodes: [UInt16] = []
-        for node in ownership.others where rpc.member(node, of: ownership, supports: .labels) {
-            nodes.append(node)
-        }
-        return PeerRound(asking: nodes, in: ownership)
+        return PeerRound(asking: ownership.others, in: ownership)
     }
 
     private func raise(_ tags: [TagID], to stamp: HybridTimestamp, at wall: WallTime) -> Bool {

@@ -94,6 +94,4 @@ package enum Forgetting: Hashable, Sendable {
     /// No member of that name has failed, as far as this node knows.
     case unknown
     case isLive
-    /// A live member of an older release would go on waiting for it, and take it back.
-    case unsupported
 }

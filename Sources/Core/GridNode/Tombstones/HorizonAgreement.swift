@@ -16,7 +16,7 @@ struct HorizonAgreement: Sendable {
     /// One member's report of up to when its writes are delivered.
     ///
     /// In a message of kind 18, the four fields have 64 bits each, in the order of their declaration. The last one is in
-    /// milliseconds, and optional.
+    /// milliseconds.
     struct Progress: Hashable, Sendable {
         /// The fingerprint of the placement by which their owners were chosen.
         var placement: UInt64
@@ -24,7 +24,7 @@ struct HorizonAgreement: Sendable {
         var placedAt: HybridTimestamp
         /// Every write up to this stamp has reached all owners.
         var delivered: HybridTimestamp
-        /// Since when it has compared its copies twice with every owner that it is to ask; members up to 0.3.0 do not tell.
+        /// Since when it has compared its copies twice with every owner that it is to ask.
         var comparedSince = WallTime(milliseconds: 0)
     }
 
@@ -112,6 +112,6 @@ extension WireReader {
         HorizonAgreement.Progress(
             placement: try readUInt64(), placedAt: HybridTimestamp(packed: try readUInt64()),
             delivered: HybridTimestamp(packed: try readUInt64()),
-            comparedSince: WallTime(milliseconds: remainingByteCount > 0 ? try readUInt64() : 0))
+            comparedSince: WallTime(milliseconds: try readUInt64()))
     }
 }

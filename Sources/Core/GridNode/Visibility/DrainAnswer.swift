@@ -6,7 +6,7 @@ import GridWire
 struct DrainAnswer: Hashable, Sendable {
     /// The fingerprint of the member's placement, or 0 if that has changed meanwhile.
     let placement: UInt64
-    /// See ``OutboxDrain/Wait/indirectWriteCount``; earlier releases do not tell it.
+    /// See ``OutboxDrain/Wait/indirectWriteCount``.
     let indirectWriteCount: UInt64?
 }
 

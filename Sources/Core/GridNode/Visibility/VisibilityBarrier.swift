@@ -137,7 +137,7 @@ struct VisibilityBarrier: ~Copyable {
     private mutating func advance(over rpc: inout PeerRPC, at now: Moment) {
         // A notice waits for at most three rounds, and one that does not count delays the next.
         while round != nil || nextRoundAt <= now.instant {
-            var current = round.take() ?? beginRound(over: rpc, at: now.instant)
+            var current = round.take() ?? beginRound(at: now.instant)
             guard advance(&current, over: &rpc, at: now) else {
                 round = current
                 break
@@ -159,19 +159,14 @@ struct VisibilityBarrier: ~Copyable {
         held.urgency(after: visibleRoundCount).map(pace.nextRoundAt) ?? .distantFuture
     }
 
-    private mutating func beginRound(over rpc: borrowing PeerRPC, at now: Instant) -> Round {
+    private mutating func beginRound(at now: Instant) -> Round {
         let wait = drain.begin(at: now)
         let ownership = wait.ownership
-        var asked: [UInt16] = []
-        for member in ownership.hosts
-        where member != ownership.localIndex && rpc.member(member, of: ownership, supports: .visibility) {
-            asked.append(member)
-        }
+        let asked = ownership.hosts.filter { $0 != ownership.localIndex }
         pace.noteRound(asking: asked.count, at: now)
-        let asksAll = asked.count == ownership.hosts.count { $0 != ownership.localIndex }
         return Round(
             local: wait, peers: PeerRound(asking: asked, in: ownership),
-            indirectWriteCount: asksAll ? wait.indirectWriteCount : nil)
+            indirectWriteCount: wait.indirectWriteCount)
     }
 
     /// Returns whether the round is over.

@@ -25,7 +25,7 @@ import GridWire
 ///     41    a script as bytes, and a transaction whose steps name its keys and then the first key again
 ///
 /// A request that may be postponed ends with its `Postponability` in one byte, before which a plain read must have its part.
-/// An attempt to lock adds a transaction of its ``GridReplication/SlotTransaction/Locking/previews``. An older receiver skips both.
+/// An attempt to lock adds a transaction of its ``GridReplication/SlotTransaction/Locking/previews``.
 /// A request for long locks has the `Postponability` in any case, and ends with the factor of its `LockSpan` in one byte.
 ///
 /// With a floor, the receiver decides from its own copy if that has at least this version. It answers
@@ -47,6 +47,7 @@ private enum ForwardingTag {
     static let hasDoubt: UInt8 = 8
     static let watches: UInt8 = 16
     static let awaitsChange: UInt8 = 32
+    /// Set together with ``wantsCopies``; without it, 0.5.0 answers with whole entries.
     static let takesDeltas: UInt8 = 64
     static let hasNearFloor: UInt8 = 128
 
@@ -72,15 +73,14 @@ private enum ForwardingTag {
 }
 
 extension WireWriter {
-    mutating func write(_ message: ForwardedMessage, takesDeadlines: Bool = true) {
+    mutating func write(_ message: ForwardedMessage) {
         let options = message.options
         var flags: UInt8 = options.doubt == nil ? 0 : ForwardingTag.hasDoubt
         if options.insists { flags |= ForwardingTag.insists }
-        if options.wantsCopies { flags |= ForwardingTag.wantsCopies }
+        if options.wantsCopies { flags |= ForwardingTag.wantsCopies | ForwardingTag.takesDeltas }
         if options.wantsInvalidation { flags |= ForwardingTag.wantsInvalidation }
         if options.watches { flags |= ForwardingTag.watches }
         if options.awaitsChange { flags |= ForwardingTag.awaitsChange }
-        if options.takesDeltas { flags |= ForwardingTag.takesDeltas }
         if options.nearFloor != nil { flags |= ForwardingTag.hasNearFloor }
         write(message.concern.rawValue)
         write(flags)
@@ -108,7 +108,7 @@ extension WireWriter {
             } else {
                 write(ForwardingTag.transaction)
             }
-            write(transaction, takesDeadlines: takesDeadlines)
+            write(transaction)
         case .read(let key, let isThorough):
             write(isThorough ? ForwardingTag.thoroughRead : ForwardingTag.read)
             writeCountedBytes(key.span)
@@ -130,7 +130,7 @@ extension WireWriter {
         switch answer {
         case .decided(let answer, let copies):
             write(ForwardingTag.decided)
-            write(UpdateAnswer.decided(answer))
+            write(answer)
             writeCount(copies.count)
             for copy in copies {
                 let stored = copy.bytes ?? []
@@ -177,7 +177,6 @@ extension WireReader {
         options.wantsInvalidation = flags & ForwardingTag.wantsInvalidation != 0
         options.watches = flags & ForwardingTag.watches != 0
         options.awaitsChange = flags & ForwardingTag.awaitsChange != 0
-        options.takesDeltas = flags & ForwardingTag.takesDeltas != 0
         options.hopCount = try readUInt8()
         options.deadline = HybridTimestamp(packed: try readUInt64())
         let timeout = Duration.milliseconds(try readCount(of: "timeout", maximum: Int(UInt32.max)))
@@ -209,7 +208,7 @@ extension WireReader {
         return ForwardedMessage(operation: operation, concern: concern, options: options, timeout: timeout)
     }
 
-    /// Reads the field at the end of a request, which older senders leave out.
+    /// Reads the field at the end of a request, which is absent if it may not be postponed.
     @_lifetime(self: copy self)
     mutating func readPostponability() throws(WireError) -> RequestSize.Postponability {
         remainingByteCount > 0 ? RequestSize.Postponability(rawValue: try readUInt8()) ?? .never : .never
@@ -220,7 +219,7 @@ extension WireReader {
         let tag = try readUInt8()
         switch tag {
         case ForwardingTag.decided:
-            guard case .decided(let answer) = try readUpdateAnswer() else { return .notPrimary }
+            let answer = try readUpdateAnswer()
             var copies: [OrderedCopy] = []
             for _ in 0..<(try readCount(of: "copies", maximum: SlotTransaction.maximumStepCount)) {
                 let step = try readCount(of: "step", maximum: SlotTransaction.maximumStepCount)

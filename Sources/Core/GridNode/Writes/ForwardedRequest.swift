@@ -12,7 +12,7 @@ struct ForwardedRequest: Sendable {
         case user(OperationID)
         /// A user's joint request, of which this is the share at `index`.
         case divided(DividedRequests.Key, index: Int)
-        case peer(LinkID, request: UInt64, ForwardingDialect = .current)
+        case peer(LinkID, request: UInt64)
     }
 
     let operation: KeyOperation
@@ -142,8 +142,6 @@ struct ForwardedRequestOptions: Hashable, Sendable {
     var insists = false
     /// Whether the entry node owns the key, and wants the new entry with the answer.
     var wantsCopies = false
-    /// Whether the entry node accepts a delta in place of the whole entry.
-    var takesDeltas = false
     /// Whether the entry node keeps a copy without owning the key, and wants to hear when it changes.
     var wantsInvalidation = false
     /// Whether a client of the entry node waits for a load or a collection under the key, and must be woken when it changes.
@@ -176,7 +174,7 @@ struct OrderedCopy: Hashable, Sendable {
 ///
 /// On the wire it begins with a tag in one byte:
 ///
-///     0  decided      an `UpdateAnswer`, a count, and the copies
+///     0  decided      the answer (see `AnswerTag`), a count, and the copies
 ///     1  found        an entry without its key, and marks
 ///     2  missing
 ///     3  again

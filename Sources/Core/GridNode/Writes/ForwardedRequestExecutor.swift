@@ -235,7 +235,7 @@ struct ForwardedRequestExecutor: Sendable {
     ///
     /// For each of the others the entry node gets a tombstone, which makes it drop its older copy.
     func copies(of applied: Applied, for forwarded: borrowing ForwardedRequest) -> [OrderedCopy] {
-        let (operation, takesDeltas) = (forwarded.operation, forwarded.options.takesDeltas)
+        let operation = forwarded.operation
         let oneValue = store.configuration.maximumValueByteCount
         // A short transaction can make many large values. A small node cannot buffer two, and would soon evict them anyway.
         var room = min(
@@ -247,7 +247,7 @@ struct ForwardedRequestExecutor: Sendable {
                 step: made.step, metadata: .tombstone(version: made.write.version), bytes: [])
             EntryNodeCopy.visit(
                 made.write.version, made.write.delta, ofKey: made.key.span, in: made.write.slot,
-                isOperand: operation.update(atStep: made.step)?.rule.stores == true, takesDeltas: takesDeltas,
+                isOperand: operation.update(atStep: made.step)?.rule.stores == true,
                 room: room, from: store
             ) { form, metadata, stored in
                 switch form {

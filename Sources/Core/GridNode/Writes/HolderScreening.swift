@@ -14,7 +14,7 @@ struct HolderScreening: Sendable {
     private var isHeld: [Bool]?
     private let keyCount: Int
 
-    init(of queryRequests: [ReplicaQueryRequest], in ownership: Ownership, over rpc: borrowing PeerRPC) {
+    init(of queryRequests: [ReplicaQueryRequest], in ownership: Ownership) {
         for (index, queryRequest) in queryRequests.enumerated()
         where queryRequest.known?.standsForLoss ?? true {
             for node in ownership.respondents(of: queryRequest.slot, limit: 0) {
@@ -22,7 +22,6 @@ struct HolderScreening: Sendable {
             }
         }
         (answers, keyCount) = (questions.map { _ in nil }, queryRequests.count)
-        for node in nodes where !rpc.member(node, of: ownership, supports: .sharedPolls) { end() }
     }
 
     /// Whether the second round has begun.

@@ -97,8 +97,8 @@ enum KeyOperation: Hashable, Sendable {
     /// Whether it neither holds nor takes key locks, and so only needs its keys to be free.
     var isLockless: Bool { locking.map { $0.act == .check } ?? true }
 
-    /// Whether only members that support collections and key locks can execute it.
-    var needsCollections: Bool {
+    /// Whether it works on a collection, or with key locks.
+    var usesCollections: Bool {
         switch self {
         case .update(let update): update.rule.operates
         case .transaction(let transaction):
@@ -108,16 +108,6 @@ enum KeyOperation: Hashable, Sendable {
                 }
         case .read: false
         }
-    }
-
-    var needsJointTransactions: Bool {
-        if case .transaction(let transaction) = self { transaction.needsJointTransactions } else { false }
-    }
-
-    var editsBits: Bool { (0..<stepCount).contains { update(atStep: $0)?.rule.editsBits == true } }
-
-    var boundsCounter: Bool {
-        if case .update(let update) = self { update.rule.boundsCounter } else { false }
     }
 
     /// Whether it is a read that any owner may answer when the primary does not.

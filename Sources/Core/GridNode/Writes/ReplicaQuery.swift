@@ -120,17 +120,15 @@ struct ReplicaQuery: ~Copyable {
         let queryRequests = queryRequests(for: forwarded, reason, isBrief: !isFetch)
         let screening =
             reason == .eviction && !isFetch && queryRequests.count > 1
-            ? HolderScreening(of: queryRequests, in: ownership, over: rpc) : nil
+            ? HolderScreening(of: queryRequests, in: ownership) : nil
         var nodes =
             source.map { [ownership.table.index(of: $0)].compactMap { $0 } }
             ?? screening?.nodes ?? respondents(of: forwarded.slots, reason, ownership)
         if reason == .standIn, !isFetch, let primary = ownership.ordering.primary(of: forwarded.slot) {
             // The stand-in does not wait for the silent primary again, but tells it, so that it marks the slot as unconfirmed.
             nodes.removeAll { $0 == primary }
-            if rpc.member(primary, of: ownership, supports: .ordering) {
-                rpc.tell(ownership.addresses[Int(primary)], kind: DataKind.replicaQuery, at: now) {
-                    $0.write(ReplicaQueryRequest(key: forwarded.operation.key, isOfStandIn: true))
-                }
+            rpc.tell(ownership.addresses[Int(primary)], kind: DataKind.replicaQuery, at: now) {
+                $0.write(ReplicaQueryRequest(key: forwarded.operation.key, isOfStandIn: true))
             }
         }
         let key = polls.insert(
@@ -167,10 +165,7 @@ struct ReplicaQuery: ~Copyable {
             if queryResponse.holdsKey, !ownership.table.owns(node, slot) {
                 poll.findings.holders.append((queryRequest.key, node))
             }
-            if poll.reason.heedsVetoes {
-                let known = queryResponse.vetoesKnown ? queryRequest.known?.timestamp.packed : nil
-                poll.queryResults[index].add(veto: max(queryResponse.veto, known ?? 0))
-            }
+            if poll.reason.heedsVetoes { poll.queryResults[index].add(veto: queryResponse.veto) }
             if let version = queryResponse.entry?.metadata.version ?? queryResponse.withheld,
                 queryResponse.marks.isEmpty || historyCheck.trusts(queryResponse.marks)
             {
@@ -208,8 +203,7 @@ struct ReplicaQuery: ~Copyable {
         else { return }
         let ownership = replica.ownership
         let keys = locking.act == .commit ? locking.keys.filter { !$0.isEmpty } : forwarded.operation.keys
-        for node in respondents(of: forwarded.slots, .takeover, ownership)
-        where rpc.member(node, of: ownership, supports: .ordering) {
+        for node in respondents(of: forwarded.slots, .takeover, ownership) {
             for key in keys {
                 rpc.tell(ownership.addresses[Int(node)], kind: DataKind.replicaQuery, at: now) {
                     $0.write(ReplicaQueryRequest(key: key, lockHolder: locking.holder, releasesLock: true))
@@ -513,8 +507,6 @@ struct ReplicaQuery: ~Copyable {
     }
 
     /// Evicts the vetoed values here and at the respondents; returns whether there were any, in which case the query is repeated.
-    ///
-    /// A member of wire 1.0 keeps its value, which is only ignored.
     private func discardOutdated(in poll: Poll, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         let (ownership, store) = (poll.round.ownership, replica.store)
         var hasDiscarded = false
@@ -526,8 +518,7 @@ struct ReplicaQuery: ~Copyable {
                 store.evict(key.span, upTo: known)
                 hasDiscarded = true
             }
-            for copy in queryResults.outdated
-            where rpc.member(copy.node, of: ownership, supports: .discarding) {
+            for copy in queryResults.outdated {
                 let selection = SlotSelection([KeyVersion(copy.version, ofKey: key.span)])
                 rpc.tell(ownership.addresses[Int(copy.node)], kind: DataKind.discard, at: now) {
                     $0.write([EntryRequest(slot: slot, selection: selection)])
@@ -652,14 +643,13 @@ extension ReplicaQuery.Poll {
                 }
             }
         }
-        let dialect = ForwardingDialect(of: node, in: round.ownership, over: rpc)
         return Self.askAll(screening?.indices(for: node) ?? Array(queryRequests.indices), over: &rpc) {
             index, rpc in
             rpc.ask(
-                address, kind: dialect.replicaQueryKind,
+                address, kind: DataKind.replicaQuery,
                 purpose: .write(.queryRequest(key, node: node, index: index)), tracedBy: forwarded.trace,
                 at: now
-            ) { dialect.write(queryRequests[index], into: &$0) }
+            ) { $0.write(queryRequests[index]) }
         }
     }
 

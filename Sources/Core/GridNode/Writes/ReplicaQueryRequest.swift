@@ -74,8 +74,6 @@ struct ReplicaQueryResponse: Hashable, Sendable {
     var isSynced = false
     /// The respondent's veto if it lacks the key; see ``Vetoes``.
     var veto: UInt64 = 0
-    /// Whether the veto covers the version that the asker holds; members of 0.2.0 send and understand only this flag.
-    var vetoesKnown = false
     var leftovers = Leftovers.nowhere
     /// `nil` unless it was asked for.
     var watermark: Watermark?
@@ -112,7 +110,7 @@ extension ReplicaQueryResponse {
         if queryRequest.releasesLock, let holder = queryRequest.lockHolder, !ownership.isPrimary(of: slot) {
             locks.release([queryRequest.key], of: holder, at: now.instant)
         }
-        // A lock from this node's time as primary stops all but its holder. Members of 0.2.0 only set `isOfLockHolder`.
+        // A lock from this node's time as primary stops all but its holder.
         var hasOnlyLock = false
         if !queryRequest.isOfLockHolder, queryResponse.primary != .respondent(isConfirmed: true),
             locks.blocks(queryRequest.key.span, against: queryRequest.lockHolder ?? 0, at: now.instant)
@@ -163,8 +161,6 @@ extension ReplicaQueryResponse {
         if !queryResponse.holdsKey, queryRequest.wantsEntry {
             queryResponse.veto = vetoes.veto(
                 ofKey: queryRequest.key, in: slot, asksOwnersOnly: !queryRequest.wantsWatermark)
-            queryResponse.vetoesKnown =
-                queryRequest.known.map { $0.timestamp.packed <= queryResponse.veto } ?? false
         }
         return queryResponse
     }
@@ -188,7 +184,6 @@ private enum ReplicaQueryFlags {
     static let claimsSlot: UInt8 = 16
     static let isConfirmed: UInt8 = 32
     static let namesOther: UInt8 = 64
-    static let vetoesKnown: UInt8 = 128
 
     static func byte(_ flags: (UInt8, Bool)...) -> UInt8 { flags.reduce(0) { $1.1 ? $0 | $1.0 : $0 } }
 }
@@ -225,7 +220,6 @@ extension WireWriter {
                     (ReplicaQueryFlags.holdsKey, queryResponse.holdsKey),
                     (ReplicaQueryFlags.hasEntry, queryResponse.entry != nil),
                     (ReplicaQueryFlags.isSynced, queryResponse.isSynced),
-                    (ReplicaQueryFlags.vetoesKnown, queryResponse.vetoesKnown),
                     (ReplicaQueryFlags.hasWatermark, queryResponse.watermark != nil)))
         if case .other(let member) = queryResponse.primary { write(member) }
         if let watermark = queryResponse.watermark {
@@ -265,8 +259,7 @@ extension WireReader {
         let flags = try readUInt8()
         var queryResponse = ReplicaQueryResponse(
             holdsKey: flags & ReplicaQueryFlags.holdsKey != 0,
-            isSynced: flags & ReplicaQueryFlags.isSynced != 0,
-            vetoesKnown: flags & ReplicaQueryFlags.vetoesKnown != 0)
+            isSynced: flags & ReplicaQueryFlags.isSynced != 0)
         if flags & ReplicaQueryFlags.claimsSlot != 0 {
             queryResponse.primary = .respondent(isConfirmed: flags & ReplicaQueryFlags.isConfirmed != 0)
         }

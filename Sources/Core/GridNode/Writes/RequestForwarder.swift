@@ -66,7 +66,6 @@ struct RequestForwarder: ~Copyable {
         let node: UInt16
         let request: PeerRequest.Key
         let dispatch: Dispatch
-        let dialect: ForwardingDialect
     }
 
     /// When an attempt was sent, and until when it may be carried out.
@@ -288,8 +287,7 @@ struct RequestForwarder: ~Copyable {
         let request = rpc.reserve(.write(.forwarded(key)), at: now)
         attempts[key] = .sent(
             Sent(
-                forwarded: forwarded, ownership: ownership, node: node, request: request, dispatch: dispatch,
-                dialect: .current))
+                forwarded: forwarded, ownership: ownership, node: node, request: request, dispatch: dispatch))
         timetable.add(key, at: now.instant)
         return request
     }
@@ -307,7 +305,7 @@ struct RequestForwarder: ~Copyable {
         _ forwarded: consuming ForwardedRequest, after answer: ForwardedAnswer, over rpc: inout PeerRPC,
         at now: Moment
     ) -> ForwardingStep? {
-        let isPassedUp = if case .peer(_, _, .current) = forwarded.client { true } else { false }
+        let isPassedUp = if case .peer = forwarded.client { true } else { false }
         let age = now.instant.elapsed(since: forwarded.beganAt)
         let mayGoOn: Bool
         switch answer {
@@ -366,10 +364,9 @@ struct RequestForwarder: ~Copyable {
             // A node that became an owner meanwhile did not ask for copies.
             let lacksCopies =
                 forwarded.options.wantsCopies
-                ? !sent.dialect.hasTerms
-                    || forwarded.isForUser
-                        && !AnswerAdoption(replica: replica).mergeDifferences(
-                            among: &copies, of: forwarded, at: now.wall)
+                ? forwarded.isForUser
+                    && !AnswerAdoption(replica: replica).mergeDifferences(
+                        among: &copies, of: forwarded, at: now.wall)
                 : forwarded.hasSlot(where: replica.owns) && !isMerged
             guard lacksCopies, forwarded.operation.isUpdate, forwarded.isForUser else {
                 return .answer(forwarded, .decided(decided, copies: copies))
@@ -410,7 +407,7 @@ struct RequestForwarder: ~Copyable {
         guard let sent = takeSent(key, abandonedWith: .inDoubt) else { return nil }
         guard wasSent else { return .route(sent.forwarded) }
         guard var forwarded = doubting(sent) else { return timeOut(sent.forwarded) }
-        guard forwarded.operation.isUpdate, sent.dialect.hasTerms else { return pause(forwarded, at: now) }
+        guard forwarded.operation.isUpdate else { return pause(forwarded, at: now) }
         // Until its deadline the lost attempt may still be executed, and would then undo writes that follow the retry.
         forwarded.history.expiredDeadline = sent.dispatch.deadline
         if forwarded.isForUser, !forwarded.options.insists {
@@ -462,8 +459,7 @@ struct RequestForwarder: ~Copyable {
     ) -> UInt16? {
         guard let owner = ownership.nearestOwner(of: forwarded.slot) else { return nil }
         guard owner != ownership.localIndex else { return owner }
-        let isReached = rpc.mayAnswer(ownership.addresses[Int(owner)], at: now)
-        return isReached && rpc.member(owner, of: ownership, supports: .zones) ? owner : nil
+        return rpc.mayAnswer(ownership.addresses[Int(owner)], at: now) ? owner : nil
     }
 
     /// Handles a peer's request that has a near floor; after a refusal the entry node retries or turns to the primary.
@@ -526,13 +522,6 @@ struct RequestForwarder: ~Copyable {
         let (ownership, address) = (route.ownership, route.ownership.addresses[Int(choice.node)])
         forwarded.history.target = ownership.table.members[Int(choice.node)].id
         forwarded.history.isOverdue = false
-        let dialect = ForwardingDialect(of: choice.node, in: ownership, over: rpc)
-        let isInDoubt = forwarded.history.doubt(inheriting: forwarded.options) != nil
-        if let refusal = dialect.refusal(
-            of: forwarded.operation, isInDoubt: isInDoubt, by: choice.node, in: ownership, over: rpc)
-        {
-            return refusal == .inDoubt ? timeOut(forwarded) : .answer(forwarded, refusal)
-        }
         if wouldOvertake(&forwarded, at: ownership.outboxes[Int(choice.node)], at: now) {
             rpc.effects.prompt(ownership.outboxes[Int(choice.node)])
             rpc.probe(address, at: now)
@@ -541,7 +530,7 @@ struct RequestForwarder: ~Copyable {
         if forwarded.isForUser {
             forwarded.options.wantsCopies =
                 forwarded.hasSlot(where: ownership.owns)
-                || rpc.spansZones && dialect.hasTerms
+                || rpc.spansZones
                     && forwarded.operation.update(atStep: 0)?.rule.hidesVersion == true
         }
         let stamp = replica.clock.stamp(at: now.wall)
@@ -551,7 +540,6 @@ struct RequestForwarder: ~Copyable {
         var options = forwarded.options
         options.doubt = forwarded.history.doubt(inheriting: options)
         options.postponability = forwarded.postponability
-        if forwarded.isForUser { options.takesDeltas = options.wantsCopies }
         // A millisecond less, because the clock counts whole ones.
         let deadline =
             max(stamp, forwarded.history.peerClock).wall + min(timeout, allowance) - .milliseconds(1)
@@ -565,14 +553,11 @@ struct RequestForwarder: ~Copyable {
         }
         let message = ForwardedMessage(
             operation: forwarded.operation, concern: forwarded.concern, options: options, timeout: timeout)
-        let takesDeadlines =
-            forwarded.operation.isTransaction
-            && rpc.member(choice.node, of: ownership, supports: .watchDeadlines)
         let key = attempts.insert(.abandoned(PeerRequest.Key(rawValue: 0), answer: nil))
         let request = rpc.ask(
-            address, kind: dialect.kind(of: forwarded.operation), purpose: .write(.forwarded(key)),
+            address, kind: DataKind.forwardedRequest, purpose: .write(.forwarded(key)),
             tracedBy: forwarded.trace, at: now
-        ) { dialect.write(message, takesDeadlines: takesDeadlines, into: &$0) }
+        ) { $0.write(message) }
         guard let request else {
             // The connection is full, so the request waits for room.
             attempts.remove(key)
@@ -587,8 +572,7 @@ struct RequestForwarder: ~Copyable {
                 forwarded: forwarded, ownership: ownership, node: choice.node, request: request,
                 dispatch: Dispatch(
                     stamp: stamp, deadline: options.deadline, deadlineAt: now.instant + allowance,
-                    wall: now.wall),
-                dialect: dialect))
+                    wall: now.wall)))
         return nil
     }
 
@@ -689,7 +673,7 @@ struct RequestForwarder: ~Copyable {
             return forwarded
         }
         let suspect = OriginTag(of: sent.ownership.table.members[Int(sent.node)].id)
-        guard sent.dialect.hasTerms, !forwarded.history.isOverdue,
+        guard !forwarded.history.isOverdue,
             sent.node == sent.ownership.ordering.primary(of: forwarded.slot),
             forwarded.history.doubt(inheriting: forwarded.options)?.suspect ?? suspect == suspect
         else { return nil }

@@ -160,9 +160,7 @@ struct SlotConfirmation: ~Copyable {
         let readable = replica.slots.synced(among: open.subtracting(state.upToDate.intersection(open)))
         let slots = use == .changes ? open : readable
         let members = ownership.hosts.filter { $0 != ownership.localIndex }
-        guard !slots.isEmpty, !members.isEmpty, !replica.isLeaving, !state.hasResigned,
-            members.allSatisfy({ rpc.member($0, of: ownership, supports: .slotClaims) })
-        else { return false }
+        guard !slots.isEmpty, !members.isEmpty, !replica.isLeaving, !state.hasResigned else { return false }
         let tally = TakeoverTally(ownership, respondentCount: members.count)
         round = Round(
             reads: Verdict(tally: tally, slots: readable),

@@ -22,8 +22,6 @@ struct TakeoverTally: Sendable {
     /// Whether all other members are respondents, so that what they say holds for every slot.
     private let isEverybody: Bool
     private var isPlacedAlike = true
-    /// Whether a respondent speaks wire 1.0, which has no watermarks.
-    private var hasLegacyRespondent = false
     private var leftovers = ReplicaQueryResponse.Leftovers.nowhere
     private var placedAt: HybridTimestamp
     private var delivered = HybridTimestamp(packed: .max)
@@ -46,10 +44,7 @@ struct TakeoverTally: Sendable {
             // A member that this node knows of responds itself, or is gone.
             if dispute == nil, !ownership.knows(member) { dispute = Dispute(node: node, isConfirmed: false) }
         }
-        guard let watermark = queryResponse.watermark else {
-            hasLegacyRespondent = true
-            return
-        }
+        guard let watermark = queryResponse.watermark else { return }
         if queryResponse.leftovers.rawValue > leftovers.rawValue { leftovers = queryResponse.leftovers }
         add(watermark)
     }
@@ -64,14 +59,12 @@ struct TakeoverTally: Sendable {
     ///
     /// - Precondition: all respondents have answered.
     func confirm(_ slots: [KeySlot], at replica: Replica) {
-        guard isAgreed, leftovers != .inThisSlot,
-            !hasLegacyRespondent || slots.allSatisfy(replica.isSynced)
-        else { return }
+        guard isAgreed, leftovers != .inThisSlot else { return }
         // A pipeline begins many queries at once, and only the first of them should iterate over all slots.
         guard !slots.allSatisfy(replica.primaryState.confirmed.contains) else { return }
         let vetoes = Vetoes(replica: replica)
         guard !slots.contains(where: vetoes.hasVeto) else { return }
-        let isForAll = isEverybody && leftovers == .nowhere && !hasLegacyRespondent && !vetoes.mayHaveAny
+        let isForAll = isEverybody && leftovers == .nowhere && !vetoes.mayHaveAny
         replica.primaryState.confirm(
             SlotSet(isForAll ? ownership.primarySlots : slots.filter(ownership.isPrimary)), by: ownership,
             delivered: delivered)

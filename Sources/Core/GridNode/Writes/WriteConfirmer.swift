@@ -197,11 +197,8 @@ struct WriteConfirmer: ~Copyable {
         var step: ForwardingStep?
         for node in nodes {
             // If the entry was evicted as soon as it was written, there is nothing to send, and the outbox reports the eviction.
-            let request = form.flatMap { held in
-                let form =
-                    held.metadata.isExtended && !rpc.member(node, of: ownership, supports: .labels)
-                    ? held.withoutLabel : held
-                return rpc.ask(
+            let request = form.flatMap { form in
+                rpc.ask(
                     ownership.addresses[Int(node)], kind: DataKind.replicate,
                     purpose: .write(.confirmation(key, node: node, index: index)), tracedBy: trace, at: now
                 ) {

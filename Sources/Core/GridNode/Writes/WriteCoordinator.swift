@@ -78,7 +78,7 @@ struct WriteCoordinator: ~Copyable {
         throws(OperationFailure)
     {
         var forwarded = forwarded
-        if forwarded.operation.labelling == .leasing || forwarded.operation.needsCollections,
+        if forwarded.operation.labelling == .leasing || forwarded.operation.usesCollections,
             forwarded.hasSlot(where: { !replica.owns($0) })
         {
             forwarded.options.awaitsChange = forwarded.operation.keys.contains {
@@ -88,10 +88,7 @@ struct WriteCoordinator: ~Copyable {
         let ownership = replica.ownership
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
         try check(forwarded.operation, under: ownership)
-        if forwarded.operation.needsCollections {
-            if let refusal = replica.collections.refusal { throw refusal }
-            replica.collections.noteUse()
-        }
+        if forwarded.operation.usesCollections { replica.collections.noteUse() }
         guard case .update(let update) = forwarded.operation, update.isBlind, update.labelling == .none,
             isImmediate(forwarded, ownership, over: rpc, at: now)
         else {
@@ -115,16 +112,13 @@ struct WriteCoordinator: ~Copyable {
         let (kind, header, link) = (message.kind, message.header, message.link)
         let sent: ForwardedMessage
         do throws(WireError) {
-            sent =
-                kind == DataKind.forwardedRequest
-                ? try reader.readForwardedMessage()
-                : try reader.readLegacyForwardedMessage(kind: kind, timeout: configuration.writeTimeout)
+            sent = try reader.readForwardedMessage()
         } catch {
             // A newer release may send operations, conditions and edits that this node does not know.
-            guard kind == DataKind.forwardedRequest, case .invalidValue = error else { throw error }
+            guard case .invalidValue = error else { throw error }
             return rpc.decline(kind: kind, header, on: link, at: now)
         }
-        if let trace, kind == DataKind.forwardedRequest {
+        if let trace {
             rpc.effects.report(trace, TracedRequest.Kind(sent.operation), from: rpc.links.peer(of: link))
         }
         if sent.options.wantsInvalidation, let holder = rpc.outbox(behind: link, in: replica.ownership) {
@@ -138,7 +132,7 @@ struct WriteCoordinator: ~Copyable {
         // The timeout is a little shorter than the sender's, so that the sender still learns which owners were silent.
         let forwarded = ForwardedRequest(
             sent.operation, sent.concern,
-            for: .peer(link, request: header.request, ForwardingDialect(kind: kind)),
+            for: .peer(link, request: header.request),
             options: sent.options, tracedBy: trace,
             timeout: min(sent.timeout, configuration.writeTimeout) * 9 / 10, at: now.instant)
         let refusal =
@@ -182,16 +176,10 @@ struct WriteCoordinator: ~Copyable {
         case (.forwarded(let key), DataKind.forwardedAnswer):
             step = forwarder.receive(
                 try reader.readForwardedAnswer(), clock: header.clock, for: key, over: &rpc, at: now)
-        case (.forwarded(let key), DataKind.updateAnswer):
-            step = forwarder.receive(
-                try reader.readLegacyForwardedAnswer(), clock: header.clock, for: key, over: &rpc, at: now)
         case (.queryRequest(let key, let node, let index), DataKind.replicaQueryResponse):
             step = poll.receive(
                 try reader.readReplicaQueryResponse(), from: node, about: index, for: key, over: &rpc, at: now
             )
-        case (.queryRequest(let key, let node, let index), DataKind.readAnswer):
-            step = poll.receive(
-                try reader.readLegacyQueryResponse(), from: node, about: index, for: key, over: &rpc, at: now)
         case (.screening(let key, let node, let position), DataKind.sharedPollAnswer):
             let holdings = [UInt8](copying: try reader.readBytes(reader.remainingByteCount))
             step = poll.receive(
@@ -471,10 +459,8 @@ struct WriteCoordinator: ~Copyable {
                 answer, of: forwarded, isDecidedHere: isDecidedHere, at: now.wall)
             if told == nil, forwarded.history.mayHaveWritten { told = .failed(.interrupted(writes: true)) }
             proceed(divided.receive(told, forShare: index, of: key), over: &rpc, at: now)
-        case .peer(let link, let request, let dialect):
-            rpc.reply(kind: dialect.answerKind, to: request, on: link, at: now) {
-                dialect.write(answer, into: &$0)
-            }
+        case .peer(let link, let request):
+            rpc.reply(kind: DataKind.forwardedAnswer, to: request, on: link, at: now) { $0.write(answer) }
         }
     }
 

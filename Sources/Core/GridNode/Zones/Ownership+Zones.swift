@@ -19,8 +19,7 @@ extension Ownership {
     /// A primary that executes such a request runs no replica query, which after a join or an eviction would cross zones.
     func nearestOwner(of slot: KeySlot) -> UInt16? {
         guard proximity.spansZones, ordering === table else { return nil }
-        let owner = owns(slot) ? localIndex : nearerOwner(of: slot) ?? table.primary(of: slot)
-        return owner.flatMap { capabilities[Int($0)].contains(.zones) ? $0 : nil }
+        return owns(slot) ? localIndex : nearerOwner(of: slot) ?? table.primary(of: slot)
     }
 
     /// The ``nearerOwner(of:)`` if it is in this node's zone; near copies come from there, and otherwise from the primary.
@@ -46,7 +45,7 @@ extension Ownership {
     func gateway(of owner: UInt16, in slot: KeySlot) -> UInt16? {
         let (owners, zone) = (table.owners(of: slot), proximity.zone(of: owner))
         guard owners.contains(owner), let first = owners.first(where: { proximity.zone(of: $0) === zone }),
-            first != owner, capabilities[Int(first)].intersection(capabilities[Int(owner)]).contains(.zones)
+            first != owner
         else { return nil }
         return first
     }

@@ -9,11 +9,6 @@ package enum BoundedAnswer: Hashable, Sendable {
     case complete(ReplicaAnswer)
     /// The owner has no proof, because these members have not confirmed their writes.
     case incomplete([NodeID])
-
-    /// The answer as it is sent to a member without the capability for labels.
-    package var withoutLabel: BoundedAnswer {
-        if case .complete(let answer) = self { .complete(answer.withoutLabel) } else { self }
-    }
 }
 
 extension WireWriter {

@@ -30,14 +30,6 @@ package enum DataKind {
     /// The marks of the sender's partition history follow for an old entry. An answer with only a part of the
     /// value ends with marks, perhaps none, and the length of the whole value.
     package static let readAnswer: UInt8 = 35
-    /// An update that the receiver shall decide: ``EntryUpdate``.
-    ///
-    /// A write concern in one byte precedes the update. Two optional bytes follow it: the first is 1 if the
-    /// receiver must not pass the request on, and the second is 1 if the sender wants invalidations of the
-    /// keys.
-    package static let update: UInt8 = 36
-    /// The answer to an update: ``UpdateAnswer``.
-    package static let updateAnswer: UInt8 = 37
     /// Asks whether the copies of two owners are the same.
     ///
     /// It has the cutoff time in seconds (32 bits) and the root of a ``SharedDigest`` (64). Values that expire before the cutoff
@@ -72,18 +64,11 @@ package enum DataKind {
     package static let clusterQuery: UInt8 = 48
     /// The answer to that: ``MemberAnswer``.
     package static let clusterQueryAnswer: UInt8 = 49
-    /// A ``ChannelMessage`` for the subscribers of a member that takes no ``messages``; it has no answer.
-    package static let publish: UInt8 = 50
     /// A batch that is to be passed on to an owner whom its sender does not reach.
     ///
     /// It begins with the identities of the source and the owner, and continues as ``replicate``. The member in between passes it
     /// on unchanged, and passes the owner's answer back as ``replicated``.
     package static let replicateIndirectly: UInt8 = 51
-    /// Steps that the receiver shall decide together: a write concern in one byte and a ``SlotTransaction``; answered like an
-    /// update.
-    ///
-    /// It ends with the same optional bytes as an ``update``.
-    package static let transaction: UInt8 = 52
     /// The ``TraceContext`` of the request that comes next and has the same number; it has no answer.
     ///
     /// It precedes each request for an entry that the sender makes on behalf of a traced client request.
@@ -171,8 +156,6 @@ package enum DataKind {
     package static let compressed: UInt8 = 82
     /// The sender is receiving slots from another member, so a second handoff of them can wait; it has no content and no answer.
     package static let postponement: UInt8 = 84
-    /// Like ``publish``, for a shard channel.
-    package static let publishToShard: UInt8 = 86
     /// Asks for an answer once the receiver's peers have acknowledged its changes and invalidations so far; it has no content.
     package static let drain: UInt8 = 92
     /// The answer to that: a `DrainAnswer`.
@@ -211,7 +194,7 @@ package enum DataKind {
     /// The answer to that: a ``GridStore/CollectionPart``, or nothing if the key holds no large collection any more.
     package static let collectionPartAnswer: UInt8 = 109
 
-    /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
+    /// Whether a kind from 54 on is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
 
     /// Whether a kind is an answer that this version knows.
@@ -317,14 +300,4 @@ package enum ReplicaAnswer: Hashable, Sendable {
         case .nothing: nil
         }
     }
-
-    /// The answer as it is sent to a member without the capability for labels.
-    package var withoutLabel: ReplicaAnswer { form.map { .held($0.withoutLabel) } ?? self }
-}
-
-/// How an owner answered an update or a transaction that was sent to it for a decision.
-package enum UpdateAnswer: Hashable, Sendable {
-    case decided(CacheAnswer)
-    /// The receiver does not think that it owns the key. Nothing changed.
-    case notOwner
 }

@@ -22,7 +22,7 @@ package import GridWire
 ///   behind the label, which is compressed if it is stored shorter.
 ///
 /// A reader ignores an even field that it does not know. An unknown odd field makes it skip the entry and drop older values of
-/// the key. A member without the capability for labels is sent a tombstone just below the version of a labelled entry.
+/// the key.
 private enum EntryFlags {
     static let tombstone: UInt8 = 1
     static let expires: UInt8 = 2

@@ -25,7 +25,6 @@ package struct KeyInvalidation: Hashable, Sendable {
 ///     └───────┴─────────────────────────┴────────┴────────┴───────────┘
 ///
 /// A hash has 64 bits, a version 96, the stream 32, and the number and the lease end 64 each; a lease end of 0 means none.
-/// Members without ``GridIdentity/Capabilities/copyLeases`` neither write nor read the last three fields.
 package struct InvalidationMessage: Hashable, Sendable {
     /// Where a message stands among those from one member to another.
     package struct Position: Hashable, Sendable {
@@ -45,7 +44,7 @@ package struct InvalidationMessage: Hashable, Sendable {
     }
 
     package let invalidations: [KeyInvalidation]
-    package let position: Position?
+    package let position: Position
     /// The lease end that the receiver asked for; this message and earlier ones have all invalidations from before that renewal.
     package let leaseEnd: Instant?
     /// Whether the sender is to ask for an acknowledgement after it; this is not a part of the message.
@@ -59,7 +58,7 @@ extension WireWriter {
             write(piece.keyHash)
             write(piece.version)
         }
-        guard let position = message.position else { return }
+        let position = message.position
         write(position.stream)
         write(position.number, message.leaseEnd?.nanoseconds ?? 0)
     }
@@ -71,9 +70,6 @@ extension WireReader {
         var invalidations: [KeyInvalidation] = []
         for _ in 0..<(try readCount(of: "news of changes", maximum: KeyInvalidation.maximumCount)) {
             invalidations.append(KeyInvalidation(keyHash: try readUInt64(), version: try readVersion()))
-        }
-        guard remainingByteCount > 0 else {
-            return InvalidationMessage(invalidations: invalidations, position: nil, leaseEnd: nil)
         }
         let position = InvalidationMessage.Position(stream: try readUInt32(), number: try readUInt64())
         let end = try readUInt64()

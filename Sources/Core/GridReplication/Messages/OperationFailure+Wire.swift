@@ -4,7 +4,7 @@ import GridWire
 /// The first byte of an encoded failure; the numbers are part of the protocol.
 ///
 /// The tags 5, 7, 8, 10 and 40 stand alone. The others are followed by two variable integers, a count, and that many nodes. Tag 4
-/// with the numbers 0 and 1 means "out of memory"; members up to 0.2.0 report it as a value that is too large.
+/// with the numbers 0 and 1 means "out of memory".
 private enum FailureTag {
     static let timedOut: UInt8 = 1
     static let ownersUnreachable: UInt8 = 2

@@ -5,25 +5,23 @@ private import GridVersioning
 package import GridWire
 
 extension WireWriter {
-    /// Writes a transaction; a member of wire 1.0, which `isLegacy`, is told only that a watched key must be absent.
+    /// Writes a transaction.
     ///
     /// It has a count of requirements and those, then a count of steps and those. A requirement is a key as bytes, followed by 0
-    /// if the key must not exist, by 1 and the version that it must have, or, in a forwarded request, by 2 and the timestamp of
-    /// an absence that must have lasted. If the receiver `takesDeadlines`, it may be followed by 3, the version, and the deadline in
+    /// if the key must not exist, by 1 and the version that it must have, by 2 and the timestamp of
+    /// an absence that must have lasted, or by 3, the version, and the deadline in
     /// milliseconds as a variable integer. A step is 0 and a key to read, 1 and an update, 2 and a key to read briefly, or 3, a key, a
     /// count, and the first and last offset of each part in 64 bits.
-    package mutating func write(
-        _ transaction: SlotTransaction, isLegacy: Bool = false, takesDeadlines: Bool = false
-    ) {
+    package mutating func write(_ transaction: SlotTransaction) {
         writeCount(transaction.requirements.count)
         for requirement in transaction.requirements {
             writeCountedBytes(requirement.key.span)
             if let version = requirement.version {
-                let deadline = takesDeadlines ? requirement.deadline : nil
+                let deadline = requirement.deadline
                 write(UInt8(deadline == nil ? 1 : 3))
                 write(version)
                 if let deadline { writeVariableInteger(deadline.milliseconds) }
-            } else if let stamp = requirement.absentSince, !isLegacy {
+            } else if let stamp = requirement.absentSince {
                 write(UInt8(2))
                 write(stamp.packed)
             } else {

@@ -4,9 +4,9 @@ private import GridStore
 package import GridVersioning
 package import GridWire
 
-/// The first byte of an ``UpdateAnswer``, which continues as follows.
+/// The first byte of the answer to an update or a transaction, which continues as follows.
 ///
-///     0, 4, 6   nothing
+///     4, 6      nothing
 ///     1         the previous entry, and the outcome of the edit
 ///     2         the new version, and then as 1
 ///     3         an `OperationFailure`
@@ -27,7 +27,6 @@ package import GridWire
 ///     40   a byte: the status of a `CollectionResult` times 4, plus 2 if there were elements, plus 1 if there are;
 ///          a number as a variable integer; the items, as bytes
 private enum AnswerTag {
-    static let notOwner: UInt8 = 0
     static let skipped: UInt8 = 1
     static let applied: UInt8 = 2
     static let failed: UInt8 = 3
@@ -43,14 +42,7 @@ private enum AnswerTag {
 }
 
 extension WireWriter {
-    package mutating func write(_ answer: UpdateAnswer) {
-        switch answer {
-        case .notOwner: write(AnswerTag.notOwner)
-        case .decided(let answer): write(answer)
-        }
-    }
-
-    private mutating func write(_ answer: CacheAnswer) {
+    package mutating func write(_ answer: CacheAnswer) {
         switch answer {
         case .updated(let result):
             write(result.isApplied ? AnswerTag.applied : AnswerTag.skipped)
@@ -134,21 +126,19 @@ extension WireWriter {
 
 extension WireReader {
     @_lifetime(self: copy self)
-    package mutating func readUpdateAnswer() throws(WireError) -> UpdateAnswer {
+    package mutating func readUpdateAnswer() throws(WireError) -> CacheAnswer {
         let tag = try readUInt8()
         switch tag {
-        case AnswerTag.notOwner:
-            return .notOwner
         case AnswerTag.declined:
-            return .decided(.decided(nil))
+            return .decided(nil)
         case AnswerTag.decided:
             var answers: [CacheAnswer] = []
             for _ in 0..<(try readCount(of: "answer", maximum: SlotTransaction.maximumStepCount)) {
                 answers.append(try readAnswer(tag: try readUInt8()))
             }
-            return .decided(.decided(answers))
+            return .decided(answers)
         default:
-            return .decided(try readAnswer(tag: tag))
+            return try readAnswer(tag: tag)
         }
     }
 

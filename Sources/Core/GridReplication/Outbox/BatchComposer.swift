@@ -52,8 +52,6 @@ struct BatchComposer {
     private var byteLimit: Int
     private let slotByteLimit: Int
     private let allowsDeltas: Bool
-    private let allowsScatteredDeltas: Bool
-    private let allowsLabels: Bool
     private let referencedSlots: SlotSet?
     private var deltas = WireWriter()
     /// The caller's buffer, in which the batch begins at ``start``.
@@ -68,16 +66,13 @@ struct BatchComposer {
     private static let scanCost = 8
 
     init(
-        byteLimit: Int, slotByteLimit: Int, deltas capabilities: Capabilities, allowsLabels: Bool,
+        byteLimit: Int, slotByteLimit: Int, allowsDeltas: Bool,
         referencedSlots: SlotSet?,
         behind written: consuming WireWriter
     ) {
         start = written.count
         entries = written
-        (allowsDeltas, allowsScatteredDeltas) = (
-            capabilities.contains(.deltas), capabilities.contains(.scatteredDeltas)
-        )
-        self.allowsLabels = allowsLabels
+        self.allowsDeltas = allowsDeltas
         self.referencedSlots = allowsDeltas ? referencedSlots : nil
         self.byteLimit = start + min(byteLimit, .max - start)
         self.slotByteLimit = slotByteLimit
@@ -145,7 +140,7 @@ struct BatchComposer {
         if _fastPath(referencedSlots == nil)
             || !refer(to: change, ofKey: key, metadata, byteCount: stored.count)
         {
-            write(key, metadata, stored)
+            entries.writeEntry(key: key, metadata: metadata, stored: stored)
             entryCount += 1
         }
         if !change.isRepetition { noteChange(metadata.version) }
@@ -159,7 +154,7 @@ struct BatchComposer {
     ) -> Bool {
         guard
             let delta = ValueDelta(
-                ofKey: key, fingerprint, since: base, isScattered: allowsScatteredDeltas, in: store)
+                ofKey: key, fingerprint, since: base, in: store)
         else { return false }
         if !refer(to: change, ofKey: key, delta.metadata, byteCount: delta.pieces.byteCount) {
             write(key, delta)
@@ -202,15 +197,6 @@ struct BatchComposer {
         }
     }
 
-    @inline(__always)
-    private mutating func write(_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>) {
-        guard !allowsLabels, metadata.isExtended else {
-            return entries.writeEntry(key: key, metadata: metadata, stored: stored)
-        }
-        let plain = metadata.withoutExtensions
-        entries.writeEntry(key: key, metadata: plain, stored: plain.isTombstone ? Span() : stored)
-    }
-
     private mutating func write(_ key: Span<UInt8>, _ delta: ValueDelta) {
         deltas.writeCountedBytes(key)
         deltas.write(delta)
@@ -237,7 +223,7 @@ struct BatchComposer {
                 guard selection.contains(KeyVersion(metadata.version, ofKey: key)) else {
                     return stepCount += 1
                 }
-                write(key, metadata, stored)
+                entries.writeEntry(key: key, metadata: metadata, stored: stored)
                 entryCount += 1
                 content.slotEntryCount += 1
                 if CollectionExtent.isReference(metadata, stored) { hasReference = true }

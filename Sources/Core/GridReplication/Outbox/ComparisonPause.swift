@@ -16,18 +16,10 @@ package struct ComparisonPause: Sendable {
     let comparedAt: WallTime
     /// How many more checks skip the slot.
     var checkCount: Int
-    let endsOnSuspicion: Bool
 
     /// Makes the pause after a comparison of `keyCount` keys that found nothing to repair; a suspicion ends it.
     package init(of slot: KeySlot, keyCount: Int, comparedAt: WallTime) {
-        (self.slot, self.comparedAt, endsOnSuspicion) = (slot, comparedAt, true)
+        (self.slot, self.comparedAt) = (slot, comparedAt)
         checkCount = min(1 + keyCount / Self.keysPerCheck, Self.maximumCheckCount)
-    }
-
-    /// Makes the pause after both owners have sent each other the whole slot.
-    ///
-    /// A suspicion does not end it, because the resending itself makes them suspect the slot.
-    package init(afterResending slot: KeySlot, at wall: WallTime) {
-        (self.slot, comparedAt, checkCount, endsOnSuspicion) = (slot, wall, Self.maximumCheckCount, false)
     }
 }

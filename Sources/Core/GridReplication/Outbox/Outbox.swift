@@ -307,12 +307,12 @@ package final class Outbox: Sendable {
     /// - Returns: what is in the batch, or `nil` when there was nothing to send; nothing is written then.
     package func writeBatch(
         _ batch: UInt64, from store: ShardedStore, byteLimit: Int, slotByteLimit: Int? = nil,
-        deltas capabilities: Capabilities = [], allowsLabels: Bool = true, allowsDelay: Bool = false,
+        allowsDeltas: Bool = false, allowsDelay: Bool = false,
         referencedSlots: SlotSet? = nil, into writer: inout WireWriter, synced: (SlotSet) -> SlotSet
     ) -> BatchContent? {
         var composer = BatchComposer(
-            byteLimit: byteLimit, slotByteLimit: slotByteLimit ?? byteLimit, deltas: capabilities,
-            allowsLabels: allowsLabels, referencedSlots: referencedSlots,
+            byteLimit: byteLimit, slotByteLimit: slotByteLimit ?? byteLimit, allowsDeltas: allowsDeltas,
+            referencedSlots: referencedSlots,
             behind: exchange(&writer, with: WireWriter()))
         var group = state.withLock { exchange(&$0.spareGroup, with: KeyLog.Group()) }
         while !composer.isFull {

@@ -114,7 +114,7 @@ struct RepairQueue: Sendable {
         -> (due: SlotSet, comparedAt: WallTime)
     {
         let suspected = exchange(&checkedSuspicions, with: SlotSet())
-        pauses.removeAll { $0.checkCount == 0 || $0.endsOnSuspicion && suspected.contains($0.slot) }
+        pauses.removeAll { $0.checkCount == 0 || suspected.contains($0.slot) }
         for index in pauses.indices { pauses[index].checkCount -= 1 }
         var due = SlotSet(evicted).intersection(suspected)
         let start = evicted.firstIndex { $0.index > lastTurn } ?? 0

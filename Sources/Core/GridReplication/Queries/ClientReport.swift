@@ -5,9 +5,9 @@ package import GridWire
 /// What a member tells another one about its service of Redis clients, whenever that changes.
 ///
 /// On the wire it is the sender as a node; the number in 64 bits; a byte of flags (1 starts over, 2 asks for all, 4 is ready, 8
-/// is draining, 16 an address follows, 32 keeps assignments, 64 hands over, 128 is complete); the address; the Sentinel port and
+/// is draining, 16 an address follows, 32 is always set, 64 hands over, 128 is complete); the address; the Sentinel port and
 /// the replica port in 16 bits each; a count; and for each subscriber count its kind in 8 bits, its name as bytes, and the count.
-/// With the flag 32 there follow the data port in 16 bits, the failover count in 32 bits, a count, and each ``MasterAssignment``.
+/// There follow the data port in 16 bits, the failover count in 32 bits, a count, and each ``MasterAssignment``.
 /// After those may follow the ``Seniority``: the rank in 32 bits, and a byte that is 1 if a slot map is in use.
 package struct ClientReport: Hashable, Sendable {
     package struct Status: Hashable, Sendable {
@@ -21,8 +21,6 @@ package struct ClientReport: Hashable, Sendable {
         package var isReady = false
         /// Whether it is about to leave, and sends its clients away.
         package var isDraining = false
-        /// Whether it takes part in the exchange of ``MasterAssignment``s, which 0.4.0 does not.
-        package var keepsAssignments = false
         /// Whether it is closing the connections of Sentinel clients, which must not learn of their next master yet.
         package var isHandingOver = false
         /// How often its Sentinel port was asked for a failover.
@@ -67,7 +65,7 @@ package struct ClientReport: Hashable, Sendable {
     package var startsOver = false
     /// Whether the sender knows nothing of the receiver, which then has to start over.
     package var asksForAll = false
-    /// Whether no counts are left for the next report; earlier releases do not say so.
+    /// Whether no counts are left for the next report.
     package var isComplete = false
     package var counts: [SubscriberCount] = []
     /// Those that have changed, or all if the report starts over.
@@ -83,7 +81,7 @@ extension WireWriter {
         let status = report.status
         let flags = [
             report.startsOver, report.asksForAll, status.isReady, status.isDraining, status.address != nil,
-            status.keepsAssignments, status.isHandingOver, report.isComplete,
+            true, status.isHandingOver, report.isComplete,
         ]
         write(report.sender)
         write(report.number)
@@ -97,15 +95,13 @@ extension WireWriter {
             writeCountedBytes(entry.name.span)
             writeCount(entry.count)
         }
-        if status.keepsAssignments {
-            write(status.dataPort)
-            write(status.failoverCount)
-            writeCount(report.assignments.count)
-            for assignment in report.assignments { write(assignment) }
-            if let seniority = status.seniority {
-                write(seniority.rank)
-                write(UInt8(seniority.isMapInUse ? 1 : 0))
-            }
+        write(status.dataPort)
+        write(status.failoverCount)
+        writeCount(report.assignments.count)
+        for assignment in report.assignments { write(assignment) }
+        if let seniority = status.seniority {
+            write(seniority.rank)
+            write(UInt8(seniority.isMapInUse ? 1 : 0))
         }
     }
 }
@@ -117,7 +113,7 @@ extension ClientReport {
         )
         var status = ClientReport.Status()
         (status.isReady, status.isDraining) = (flags & 4 != 0, flags & 8 != 0)
-        (status.keepsAssignments, status.isHandingOver) = (flags & 32 != 0, flags & 64 != 0)
+        status.isHandingOver = flags & 64 != 0
         if flags & 16 != 0 { status.address = try reader.readNodeAddress() }
         (status.sentinelPort, status.replicaPort) = (try reader.readUInt16(), try reader.readUInt16())
         var report = ClientReport(sender: sender, number: number, status: status)
@@ -129,19 +125,17 @@ extension ClientReport {
             let count = try reader.readCount(of: "subscribers", maximum: Int(UInt32.max))
             report.counts.append(ClientReport.SubscriberCount(kind: kind, name: name, count: count))
         }
-        if status.keepsAssignments {
-            report.status.dataPort = try reader.readUInt16()
-            report.status.failoverCount = try reader.readUInt32()
-            for _ in 0..<(try reader.readCount(of: "assignments", maximum: MasterAssignment.maximumCount)) {
-                report.assignments.append(try MasterAssignment.read(from: &reader))
-            }
-            if reader.remainingByteCount > 0 {
-                var seniority = Seniority()
-                (seniority.rank, seniority.isMapInUse) = (
-                    try reader.readUInt32(), try reader.readUInt8() & 1 != 0
-                )
-                report.status.seniority = seniority
-            }
+        report.status.dataPort = try reader.readUInt16()
+        report.status.failoverCount = try reader.readUInt32()
+        for _ in 0..<(try reader.readCount(of: "assignments", maximum: MasterAssignment.maximumCount)) {
+            report.assignments.append(try MasterAssignment.read(from: &reader))
+        }
+        if reader.remainingByteCount > 0 {
+            var seniority = Seniority()
+            (seniority.rank, seniority.isMapInUse) = (
+                try reader.readUInt32(), try reader.readUInt8() & 1 != 0
+            )
+            report.status.seniority = seniority
         }
         return report
     }

@@ -77,7 +77,7 @@ package struct ClusterQueryResults: Hashable, Sendable {
     package var next: KeyCursor?
     /// Whether the query could not be carried out, so that the caller has to process the keys one by one.
     ///
-    /// Nothing is flushed while a member of wire 1.0 takes part, and a share is not counted by a node that does not own it.
+    /// A share is not counted by a node that does not own it.
     package var isUnsupported = false
     /// How many owners hold the writes, if that was asked.
     package var replicas = ReplicaCount.unknown

@@ -1,7 +1,7 @@
 import GridDeterminism
 import GridWire
 
-/// What a member tells operators beyond its ``MemberLoad``; 0.3.0 neither sends nor reads it.
+/// What a member tells operators beyond its ``MemberLoad``.
 ///
 /// On the wire it is a ``SyncStatus``; a count of hot keys, each a hash in 64 bits and its sampled count; and the byte 0, or 1
 /// and the ``Program``.

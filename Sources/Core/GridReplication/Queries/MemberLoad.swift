@@ -30,7 +30,6 @@ package struct MemberLoad: Hashable, Sendable {
     package var acceptedWriteCount: UInt64 = 0
     package var evictionCount: UInt64 = 0
     package var roundTrips: [RoundTrip] = []
-    /// `nil` from a member of 0.3.0.
     package var health: MemberHealth?
 
     package init() {}

@@ -28,8 +28,7 @@ private enum Tag {
     static let syncStatus: UInt8 = 4
     static let snapshots: UInt8 = 5
     static let setting: UInt8 = 6
-    /// In a question this tag follows ``count``; a member of 0.2.0 or earlier skips it and answers the count, so it needs no
-    /// capability.
+    /// In a question this tag follows ``count``.
     static let load: UInt8 = 7
     static let clientReport: UInt8 = 8
 }

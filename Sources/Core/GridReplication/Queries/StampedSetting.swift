@@ -14,7 +14,7 @@ package struct StampedSetting: Hashable, Comparable, Sendable {
         case flushTime
 
         /// What a member must support in order to be told.
-        package var capability: Capabilities { self == .keyEvents ? .sharedKeyEvents : .namedSettings }
+        package var capability: Capabilities { self == .keyEvents ? .required : .namedSettings }
     }
 
     package let name: Name

@@ -12,7 +12,7 @@ package enum CacheRequest: Hashable, Sendable {
     /// Read the value of `key` as a conditional change would see it, because one is going to depend on it.
     ///
     /// A read that `watches` gets no value. For an absent key it returns a removed entry, whose stamp serves as
-    /// ``SlotTransaction/Requirement/absentSince``, unless the primary is of wire 1.0.
+    /// ``SlotTransaction/Requirement/absentSince``.
     case orderedRead(key: [UInt8], watches: Bool = false)
     /// Change the entry of a key.
     case update(EntryUpdate, concern: WriteConcern)
@@ -305,20 +305,6 @@ extension CacheAnswer {
             result.isBare ? 0 : result.previous?.value.count ?? result.collection?.items.count ?? 0
         case .decided(let answers): answers?.reduce(0) { $0 + $1.valueByteCount } ?? 0
         case .missing, .failed: 0
-        }
-    }
-
-    /// The answer as it is sent to a member that knows neither labels nor collections.
-    package var withoutLabels: CacheAnswer {
-        switch self {
-        case .found(var entry):
-            entry.label = nil
-            return entry.kind == nil ? .found(entry) : .missing
-        case .decided(let answers): return .decided(answers?.map(\.withoutLabels))
-        case .updated(var result):
-            if result.collection != nil { result.edit = .notAnInteger }
-            return .updated(result)
-        case .missing, .failed: return self
         }
     }
 }

@@ -88,7 +88,7 @@ package struct CrossSlotTransaction: Sendable {
         stepCount = steps.count
         self.holder = holder
         self.concern = concern
-        self.aim = aim == .readOnLocking && joining == nil ? .read : aim
+        self.aim = aim
         division = TransactionParts(
             requiring: requirements, steps: steps, heldKeys: heldKeys, joining: joining)
         longestSpan = joining?.longestSpan ?? .usual

@@ -244,12 +244,6 @@ package struct SlotTransaction: Hashable, Sendable {
         return locking.previews
     }
 
-    /// Whether only a member with ``GridIdentity/Capabilities/jointTransactions`` understands it.
-    package var needsJointTransactions: Bool {
-        slots.count > 1 || locking?.act == .take
-            || [steps, locking?.previews ?? []].contains { $0.contains { $0.extent != .whole } }
-    }
-
     /// Whether a step may change something.
     package var isUpdate: Bool { steps.contains(where: \.isUpdate) }
 

@@ -39,18 +39,4 @@ package struct StoredForm: Hashable, Sendable {
         guard metadata.isLabelled else { return metadata.expiry }
         return metadata.expiry.map { EntryLabel.end(beginning: bytes.span, expiringAt: $0) }
     }
-
-    /// The entry as it is sent to a member of wire 1.0.
-    package var withoutLabel: StoredForm {
-        let plain = metadata.withoutExtensions
-        return StoredForm(metadata: plain, bytes: plain.isTombstone ? [] : bytes)
-    }
-}
-
-extension EntryMetadata {
-    /// The metadata for a member of wire 1.0; a labelled entry or a collection becomes a tombstone that removes older copies.
-    var withoutExtensions: EntryMetadata {
-        guard !isLabelled, !isCollection else { return .tombstone(version: version.predecessor) }
-        return isClaimed ? EntryMetadata(version: version, expiry: expiry, encoding: encoding) : self
-    }
 }

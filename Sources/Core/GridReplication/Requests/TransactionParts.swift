@@ -1,7 +1,7 @@
 private import GridIdentity
 package import GridPlacement
 
-/// Which slots may share a request, in a cluster whose members all have ``GridIdentity/Capabilities/jointTransactions``.
+/// Which slots may share a request.
 package struct SlotJoining: Sendable {
     /// The most keys in a joint request, so that none blocks its primary for long.
     package static let maximumKeyCount = 1_024

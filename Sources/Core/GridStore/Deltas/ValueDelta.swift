@@ -27,10 +27,8 @@ package struct ValueDelta: Hashable, Sendable {
     }
 
     /// The changes of the string that `store` holds since `base`; `nil` if it does not know them, or they exceed half of the value.
-    ///
-    /// Unless it `isScattered`, the delta has at most one piece, from the first changed byte to the last.
     package init?(
-        ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, since base: Version, isScattered: Bool,
+        ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, since base: Version,
         in store: ShardedStore
     ) {
         var delta: ValueDelta?
@@ -40,7 +38,7 @@ package struct ValueDelta: Hashable, Sendable {
                 let edits = shard.journal.edits(ofKey: fingerprint, from: base, to: entry.version),
                 edits.ranges.isEmpty || entry.isRawValue
             else { return }
-            let ranges = ValuePiece.joining(edits.ranges, gap: isScattered ? Self.pieceOverhead : .max)
+            let ranges = ValuePiece.joining(edits.ranges, gap: Self.pieceOverhead)
             guard ranges.reduce(0, { $0 + $1.count + Self.pieceOverhead }) <= entry.uncompressedByteCount / 2
             else { return }
             // Safe because the lock keeps the bytes in place.

@@ -43,7 +43,7 @@ package struct EntryMetadata: Hashable, Sendable {
     package private(set) var isTombstone = false
     /// Whether the value is small and was written on a condition, so that it may be a lock; see ``Reprieves``.
     ///
-    /// Eviction and the order of pipelines depend on this flag. It is missing from a replica that came through a member running an older release.
+    /// Eviction and the order of pipelines depend on this flag.
     package let isClaimed: Bool
     package let encoding: Encoding
 
@@ -79,10 +79,6 @@ package struct EntryMetadata: Hashable, Sendable {
 
     @inline(__always)
     package var isCollection: Bool { if case .collection = encoding { true } else { false } }
-
-    /// Whether the metadata uses features that a member with wire protocol 1.0 does not understand.
-    @inline(__always)
-    package var isExtended: Bool { isLabelled || isCollection || isClaimed }
 
     /// The same value in another encoding.
     func encoded(as encoding: Encoding) -> EntryMetadata {

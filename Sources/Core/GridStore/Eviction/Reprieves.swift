@@ -5,7 +5,7 @@ import GridCollections
 /// Eviction skips such an entry three times (its *reprieves*), so the CLOCK hand completes two rounds after its last use. By then
 /// every entry that was last used before it is gone: the first round clears its reference bit, and the second one evicts it.
 ///
-/// A counter is recognised by its value, and a lock by ``EntryMetadata/isClaimed``. Locks in collections or from older releases lack that
+/// A counter is recognised by its value, and a lock by ``EntryMetadata/isClaimed``. Locks in collections lack that
 /// flag. So any small entry qualifies whose *shape* (size or kind, and whether it expires) is rare among eviction candidates. A scan of small
 /// values has a common shape, and gets no reprieves.
 ///

@@ -131,8 +131,7 @@ function showLoads(load) {
       row.append(...[member.rate === undefined ? "–" : number(Math.round(member.rate)), hitRatio(member), number(member.entries),
         bytes(member.memory_used_bytes).join(" "), percent(member.memory_used_bytes, member.memory_limit_bytes)].map(cell));
     } else {
-      const [text, state] = member.status === "silent" ? ["no reply", "dead"] : ["unknown: older version", "missing"];
-      row.append(element("td", { colSpan: 5, className: "state " + state }, text));
+      row.append(element("td", { colSpan: 5, className: "state dead" }, "no reply"));
     }
     return row;
   }));

@@ -61,7 +61,7 @@ struct LoadReport {
     }
 
     private func document(of row: Row) -> DocumentValue {
-        let status = row.load != nil ? "answered" : row.answer == nil ? "silent" : "too_old"
+        let status = row.load != nil ? "answered" : "silent"
         let head: [DocumentValue.Field] = [
             .init("name", .text(row.node.name)), .init("epoch", .text("\(row.node.epoch)")),
             .init("zone", .text(row.zone)), .init("status", .text(status)),

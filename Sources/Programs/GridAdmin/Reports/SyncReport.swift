@@ -43,9 +43,7 @@ struct SyncReport {
 
     private static func obstacle(in row: LoadReport.Row) -> String? {
         let name = row.node.name.quotedForMessage
-        guard let syncStatus = row.load?.health?.syncStatus else {
-            return row.answer == nil ? "\(name) does not reply" : "\(name) is too old to tell"
-        }
+        guard let syncStatus = row.load?.health?.syncStatus else { return "\(name) does not reply" }
         if syncStatus.syncedSlotCount < syncStatus.ownedSlotCount {
             return
                 "\(name) has synced \(syncStatus.syncedSlotCount) of its \(syncStatus.ownedSlotCount) slots"

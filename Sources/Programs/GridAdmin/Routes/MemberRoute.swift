@@ -18,8 +18,6 @@ struct MemberRoute {
         case .unknown:
             .text(.notFound, "this node knows no failed member of that name; /v1/cluster lists the members")
         case .isLive: .text(.conflict, "the member is live; stop it, or wait until it has been declared dead")
-        case .unsupported:
-            .text(.conflict, "a live member runs 0.3.0 or earlier; upgrade all members first")
         }
     }
 }

@@ -50,7 +50,6 @@ enum FieldExpiryCommands {
                 else {
                     throw .syntax
                 }
-                try client.requireFieldExpiry()
                 var operation = CollectionOperation(
                     .expiries, of: .hash, first: unit.rawValue,
                     second: isRelative ? Int64(client.now.milliseconds) : 0)
@@ -134,8 +133,7 @@ enum FieldExpiryCommands {
         _ request: RESPRequest,
         from index: Int, _ client: borrowing ClientState, then reply: CollectionReply
     ) throws(CommandError) -> KeyedCommand {
-        try client.requireFieldExpiry()
-        return .operate(
+        .operate(
             CollectionOperation(code, of: .hash, options, first: time, items: request, from: index), client,
             then: reply)
     }
@@ -234,14 +232,5 @@ extension RESPRequest {
             throw .invalidExpiry(in: self)
         }
         return max(time, 1)
-    }
-}
-
-extension ClientState {
-    /// Throws if the cluster has a member of an older release, which cannot store hashes with expiring fields.
-    func requireFieldExpiry() throws(CommandError) {
-        if let refusal = facilities.collections?.fieldExpiryRefusal {
-            throw CommandError(refusal, isUpdate: true)
-        }
     }
 }

@@ -30,7 +30,7 @@ struct SetOperands: Sendable {
         case lookup(of: CollectionKind)
     }
 
-    /// Up to so many members are listed in the first round; a member of an older release lists all.
+    /// Up to so many members are listed in the first round.
     private static let firstListingLimit: Int64 = 256
 
     private(set) var operands: [Operand]

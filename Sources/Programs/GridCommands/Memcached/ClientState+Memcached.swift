@@ -72,19 +72,6 @@ extension ClientState {
             .flushItems(in: keySpace, after: min((time ?? now).elapsed(since: now), .seconds(Int32.max))))
     }
 
-    /// Whether every member can hold an ``ItemMark``.
-    var mayMarkItems: Bool { facilities.replica?.ownership.membersWithoutItemMarks.isEmpty ?? false }
-
-    /// Returns the node's replica; throws unless every member supports an ``ItemMark``.
-    @discardableResult
-    func replicaForMarks() throws(CommandError) -> Replica {
-        let older = facilities.replica?.ownership.membersWithoutItemMarks ?? []
-        guard let replica = facilities.replica, older.isEmpty else {
-            throw CommandError(.needsUpgrade(members: older), isUpdate: true)
-        }
-        return replica
-    }
-
     /// Whether the value stays within the limit with a mark in its label.
     func hasRoomForMark(on entry: FoundEntry) -> Bool {
         var label = entry.parsedLabel ?? EntryLabel(tags: [])

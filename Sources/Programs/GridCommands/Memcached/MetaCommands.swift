@@ -58,7 +58,6 @@ private func metaSet(_ request: RESPRequest, _ client: inout ClientState) throws
         item: MemcachedItem(flags: try meta.number("F") ?? 0, data: request.bytes(at: request.count - 1)),
         expiry: try meta.expiry("T", for: client) ?? client.defaultExpiry, token: try meta.number("C"),
         firstExpiry: try meta.expiry("N", for: client), acceptsOutdatedToken: meta.has("I"))
-    if storage.acceptsOutdatedToken, storage.token != nil { try client.replicaForMarks() }
     return storage.begin(client, then: meta.telling(tokenOfFailure: 0))
 }
 
@@ -69,8 +68,7 @@ private func metaDelete(_ request: RESPRequest, _ client: inout ClientState) thr
     let meta = try MetaRequest(request, flagsFrom: 2, to: request.count, known: "bCIkOqT")
     var deletion = ItemDeletion(key: meta.name(for: client), token: try meta.number("C"), seesLeases: true)
     let expiry = try meta.expiry("T", for: client)
-    // Where nothing can be marked as stale, a deletion is the safe way to invalidate.
-    if meta.has("I"), client.mayMarkItems { deletion.staleExpiry = expiry ?? .keep }
+    if meta.has("I") { deletion.staleExpiry = expiry ?? .keep }
     return deletion.begin(client) { outcome, client in
         meta.telling()(outcome.item == nil ? outcome : .done(nil), &client)
     }

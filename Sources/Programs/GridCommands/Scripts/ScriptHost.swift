@@ -77,7 +77,7 @@ final class ScriptHost: Sendable {
 
     init(sharing shared: ClientFacilities, _ configuration: SessionConfiguration) {
         facilities = ClientFacilities(
-            clock: shared.clock, nodeSeed: ~shared.nodeSeed, collections: shared.collections,
+            clock: shared.clock, nodeSeed: ~shared.nodeSeed,
             receiverCount: shared.receiverCount)
         self.configuration = configuration
     }

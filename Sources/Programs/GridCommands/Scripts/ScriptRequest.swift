@@ -50,7 +50,7 @@ struct ScriptRequest: Sendable {
         guard client.facilities.hostsScripts,
             !script.habits.usesUndeclaredKeys.holds(by: client.facilities.lockTimer),
             client.decidesAtOnce,
-            client.tracking.mode == nil, client.facilities.replica?.collections.isOpen == true,
+            client.tracking.mode == nil,
             (1..<SlotTransaction.maximumStepCount).contains(keys.count),
             keys.count == 1 || Set(keys.map { KeySlot(of: $0.span) }).count == 1,
             keys.reduce(call.count + keys[0].count, { $0 + $1.count })

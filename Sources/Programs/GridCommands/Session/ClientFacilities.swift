@@ -22,8 +22,6 @@ package final class ClientFacilities: Sendable {
     let users: UserDirectory?
     /// The node's shared state, which decides which keys can be changed atomically; if `nil`, only keys of one slot can.
     let replica: Replica?
-    /// The node's collection gate, kept separately because scripts at the primary need it but run without a ``replica``.
-    let collections: CollectionGate?
     /// How many subscribers in the cluster would get a message to a channel.
     let receiverCount: @Sendable (Topic) -> Int
     /// Makes the random numbers of this node's clients differ from those at other nodes.
@@ -32,7 +30,7 @@ package final class ClientFacilities: Sendable {
 
     package init(
         users: UserDirectory? = nil, replica: Replica? = nil, clock: MicrosecondClock = MicrosecondClock(),
-        lockTimer: LockTimer = LockTimer(), nodeSeed: UInt64? = nil, collections: CollectionGate? = nil,
+        lockTimer: LockTimer = LockTimer(), nodeSeed: UInt64? = nil,
         receiverCount: @escaping @Sendable (Topic) -> Int = { _ in 0 }
     ) {
         self.nodeSeed = nodeSeed ?? replica.map { UInt64(OriginTag(of: $0.node).rawValue) << 32 } ?? 0
@@ -41,7 +39,6 @@ package final class ClientFacilities: Sendable {
         self.lockTimer = lockTimer
         self.users = users
         self.replica = replica
-        self.collections = collections ?? replica?.collections
         slowLog = SlowLog(supervision)
         monitor = CommandMonitor(supervision)
         recorder = TrafficRecorder(supervision, replica: replica)

@@ -83,19 +83,19 @@ struct CollectionFindings: Sendable {
         outcomes[Step(state: state, operand: operand)]
     }
 
-    /// Notes an operation whose outcome is unknown; if it `follows` others, it is tried after them.
+    /// Notes an operation whose outcome is unknown; it is tried after those that were noted before.
     mutating func want(
-        _ operand: [UInt8], in state: Int, after effects: [UInt8], follows: Bool, maximumByteCount: Int
+        _ operand: [UInt8], in state: Int, after effects: [UInt8], maximumByteCount: Int
     ) {
         switch question.take() {
         case nil:
-            let asksSize = follows && roundCount == Self.minimumTrialCount / 2
+            let asksSize = roundCount == Self.minimumTrialCount / 2
             let operands = (asksSize ? [countOperand] : []) + [operand]
             question = .trial(
                 state: state, effects: effects, operands: operands, byteCount: effects.count + operand.count)
         case .trial(let state, let effects, var operands, var byteCount):
             byteCount += operand.count + 8
-            if follows, byteCount <= min(Self.maximumQuestionByteCount, maximumByteCount / 2) {
+            if byteCount <= min(Self.maximumQuestionByteCount, maximumByteCount / 2) {
                 operands.append(operand)
             }
             question = .trial(state: state, effects: effects, operands: operands, byteCount: byteCount)

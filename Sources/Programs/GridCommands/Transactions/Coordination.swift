@@ -156,12 +156,10 @@ extension CommandError {
 }
 
 extension ClientState {
-    /// Whether every member supports the key locks of a ``CrossSlotTransaction``.
-    var canLockKeys: Bool { facilities.replica?.collections.isOpen == true }
-
+    /// Whether the session has a node, which a ``CrossSlotTransaction`` needs for its key locks.
+    var canLockKeys: Bool { facilities.replica != nil }
 }
 
 extension ClientFacilities {
-    /// `nil` while members of an older release take only the requests of that release.
-    var slotJoining: SlotJoining? { replica.flatMap(SlotJoining.init(at:)) }
+    var slotJoining: SlotJoining? { replica.map(SlotJoining.init(at:)) }
 }

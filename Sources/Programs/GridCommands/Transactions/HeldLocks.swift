@@ -18,7 +18,7 @@ struct HeldLocks: Sendable {
     /// Returns `nil` if locks would not keep the client's transaction atomic.
     init?(for client: borrowing ClientState) {
         // Writes of concern `local` bypass locks, so on a single node only the version check keeps a script atomic against them.
-        guard let replica = client.facilities.replica, replica.collections.isOpen,
+        guard let replica = client.facilities.replica,
             !replica.slots.isAlone || client.writeConcern != .local
         else { return nil }
         holder = replica.locks.makeHolder()
@@ -47,12 +47,9 @@ struct HeldLocks: Sendable {
     mutating func grow(afterConflict: Bool, for client: borrowing ClientState) -> Bool {
         let timer = client.facilities.lockTimer
         let (start, count) = growth ?? (lockedAt ?? timer.now(), 0)
-        // An older primary keeps a holder's locks while that waits for further ones, so two holders could wait for each other. And a
-        // script that finds its keys one by one must let other writers in before they time out.
+        // A script that finds its keys one by one must let other writers in before they time out.
         let areKept =
-            client.facilities.slotJoining != nil
-            && (afterConflict && count < Self.uninterruptedGrowthCount
-                || timer.trustsLocks(askedForAt: start))
+            afterConflict && count < Self.uninterruptedGrowthCount || timer.trustsLocks(askedForAt: start)
         growth = areKept ? (start, count + 1) : nil
         return areKept
     }

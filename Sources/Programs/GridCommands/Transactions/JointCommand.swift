@@ -23,7 +23,7 @@ struct JointCommand: Sendable {
     /// Returns the command's first step, or `nil` if its requests are to be carried out separately.
     func begin(_ client: inout ClientState) -> CommandOutcome? {
         guard requests.count > 1, let replica = client.facilities.replica,
-            client.facilities.slotJoining != nil, requests.firstInvalidKey == nil
+            requests.firstInvalidKey == nil
         else { return nil }
         guard !reply.isOfUpdates else {
             guard client.changesJointly(at: replica) else { return nil }
@@ -47,7 +47,7 @@ struct JointCommand: Sendable {
 
     /// Whether keys that have several primaries can be read under key locks, because the client's node reads from primaries.
     static func readsUnderLocks(_ keys: [[UInt8]], _ client: borrowing ClientState) -> Bool {
-        guard keys.count > 1, client.readsOneCopy, client.canLockKeys, let replica = client.facilities.replica
+        guard keys.count > 1, client.readsOneCopy, let replica = client.facilities.replica
         else { return false }
         return keys.allSatisfy { key in
             ReadWindow.place(ofKeyCount: 1, at: replica) { _ in KeySlot(of: key.span) } != nil

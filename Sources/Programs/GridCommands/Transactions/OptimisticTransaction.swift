@@ -146,13 +146,12 @@ struct OptimisticTransaction: Sendable {
                 throw CommandError("ERR at most \(Self.maximumKeyCount) keys are changed together")
             }
         }
-        let joining = client.facilities.slotJoining
-        if isOfOneKey, joining == nil || !plan.readsOutlines {
+        if isOfOneKey, !plan.readsOutlines {
             return .proceed([.orderedRead(key: keys[0])]) { answers, client throws(CommandError) in
                 try carryOut(on: answers, &client)
             }
         }
-        let steps = plan.steps(allowingOutlines: joining != nil)
+        let steps = plan.steps
         if let locks {
             // After a conflict under locks, a round may be too slow to be trusted.
             let reading = locks.reading(
@@ -176,7 +175,7 @@ struct OptimisticTransaction: Sendable {
         let reading = CrossSlotTransaction(
             requiring: entries.isEmpty ? watched : [], steps: Array(steps[entries.count...]), holder: 0,
             concern: .one,
-            aim: .peek, joining: joining)
+            aim: .peek, joining: client.facilities.slotJoining)
         return Coordination.carryOut(reading, for: client) { answers, client throws(CommandError) in
             var next = self
             next.isSnapshot = false
@@ -210,7 +209,7 @@ struct OptimisticTransaction: Sendable {
     {
         let mayDiverge = client.facilities.replica.map { CollectionEntries(of: $0.store).mayDiverge } ?? false
         var findings = findings
-        (findings.arePrimariesCurrent, findings.guesses) = (client.facilities.slotJoining != nil, guesses)
+        findings.guesses = guesses
         let scriptNanoseconds = client.scriptNanoseconds
         var clock = clock
         let (time, beganAt) = (clock.time(ofRunOn: entries, for: client), client.now)
@@ -460,6 +459,6 @@ extension ClusterQuery {
 extension CommandError {
     static var severalSlots: CommandError {
         CommandError(
-            "CROSSSLOT Keys in request don't hash to the same slot; that needs every member to be upgraded")
+            "CROSSSLOT Keys in request don't hash to the same slot")
     }
 }

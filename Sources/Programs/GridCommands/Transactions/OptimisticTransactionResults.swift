@@ -13,8 +13,6 @@ struct OptimisticTransactionResults: Sendable {
         let read: ScriptRunner.Reader
     }
 
-    /// Whether the primaries take several trials at once, and edits in place of whole strings.
-    var arePrimariesCurrent = true
     /// Whether a run goes on when it lacks an answer.
     var guesses = true
     private var loan: Loan?
@@ -80,9 +78,8 @@ struct OptimisticTransactionResults: Sendable {
         _ operand: [UInt8], on source: CollectionSource, in state: Int, after effects: [UInt8],
         maximumByteCount: Int
     ) {
-        let follows = arePrimariesCurrent
         ask(about: source) {
-            $0.want(operand, in: state, after: effects, follows: follows, maximumByteCount: maximumByteCount)
+            $0.want(operand, in: state, after: effects, maximumByteCount: maximumByteCount)
         }
         if !guesses { isStuck = true }
     }

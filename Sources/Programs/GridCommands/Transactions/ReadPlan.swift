@@ -48,10 +48,10 @@ struct ReadPlan: Sendable {
         (keys, deferredKeys) = (keys + deferred.filter { !known.contains($0) }, [])
     }
 
-    /// A read of each key; primaries of an older release know no outlines.
-    func steps(allowingOutlines: Bool) -> [SlotTransaction.Step] {
+    /// A read of each key.
+    var steps: [SlotTransaction.Step] {
         keys.indices.map {
-            .read(key: keys[$0], extent: allowingOutlines && $0 >= wholeKeyCount ? .brief : .whole)
+            .read(key: keys[$0], extent: $0 >= wholeKeyCount ? .brief : .whole)
         }
     }
 }

@@ -13,7 +13,7 @@ enum TransactionForm: Sendable {
     init(
         _ commands: QueuedCommands, watching watched: [SlotTransaction.Requirement], _ client: ClientState
     ) throws(CommandError) {
-        var (plan, isSimple) = (TransactionPlan(readsParts: client.facilities.slotJoining != nil), true)
+        var (plan, isSimple) = (TransactionPlan(), true)
         var (keys, trial, expiries) = ([[UInt8]](), client, PlannedExpiries())
         for (request, role) in commands.atomicPart {
             guard let command = CommandTable.standard.specification(of: request) else { continue }
@@ -58,12 +58,8 @@ struct TransactionPlan: Sendable {
         case several(CombinedReply, count: Int)
     }
 
-    private let readsParts: Bool
     private var parts: [Part] = []
     private var steps: [SlotTransaction.Step] = []
-
-    /// Unless it `readsParts`, its steps read whole values also for commands such as `STRLEN`.
-    init(readsParts: Bool) { self.readsParts = readsParts }
 
     var hasSteps: Bool { !steps.isEmpty }
 
@@ -87,7 +83,7 @@ struct TransactionPlan: Sendable {
             switch outcome {
             case .replied:
                 parts.append(.written(client.reply.take()))
-            case .perform(_, .bits(let query)) where readsParts && query.mayEndEarly:
+            case .perform(_, .bits(let query)) where query.mayEndEarly:
                 return nil
             case .perform(let request, let reply):
                 return add([request], .one(reply), reading: reply.part, &client)
@@ -117,7 +113,7 @@ struct TransactionPlan: Sendable {
             switch request {
             case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key, _):
                 steps.append(
-                    .read(key: key, extent: readsParts && valuePart != .whole ? .parts([valuePart]) : .whole))
+                    .read(key: key, extent: valuePart != .whole ? .parts([valuePart]) : .whole))
             case .update(let update, _):
                 steps.append(.update(update))
             case .transaction: return nil

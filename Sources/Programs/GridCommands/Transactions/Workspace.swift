@@ -84,12 +84,11 @@ struct Workspace: Sendable {
         self.mayDiverge = mayDiverge
         self.keys = keys
         guesses = KeyGuesses(from: keys, answers)
-        let keepsEdits = findings.arePrimariesCurrent
         copies =
             answers.count == 1
-            ? [EntryCopy(answers[0].entry, ofKey: keys[0], keepsEdits: keepsEdits)]
+            ? [EntryCopy(answers[0].entry, ofKey: keys[0], keepsEdits: true)]
             : (0..<min(keys.count, answers.count)).map {
-                EntryCopy(answers[$0].entry, ofKey: keys[$0], keepsEdits: keepsEdits)
+                EntryCopy(answers[$0].entry, ofKey: keys[$0], keepsEdits: true)
             }
         guessCount = 64 + 8 * (keys.count + findings.count)
         self.findings = findings

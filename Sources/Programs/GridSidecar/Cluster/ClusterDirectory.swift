@@ -156,7 +156,7 @@ final class ClusterDirectory: Sendable {
         return slots.union(own)
     }
 
-    /// The members whose address has to be asked for: those of older releases, and those that have only just joined.
+    /// The members whose address has to be asked for, because they have only just joined.
     private var peersWithoutReport: [NodeID] {
         let statuses = exchange.statuses
         return node.replica.ownership.peers.filter { statuses[$0]?.address == nil }

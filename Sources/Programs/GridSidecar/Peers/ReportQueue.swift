@@ -9,7 +9,7 @@ import GridReplication
 struct ReportQueue {
     enum Outcome {
         case taken
-        /// The member serves no Redis clients, or is of an older release. It gets no more until it asks.
+        /// The member serves no Redis clients. It gets no more until it asks.
         case unwanted
         case silent
     }

@@ -30,8 +30,6 @@ struct Lineup: Equatable {
     let members: [Member]
     /// Whether this node has heard from its peers; until then it names no master, because it might contradict them.
     let isInformed: Bool
-    /// Whether all Sentinels keep assignments; one of 0.4.0 does not, and the others then answer as it does.
-    let isSticky: Bool
     /// The keys of the members that seem alive and have not reported yet.
     private let unheard: Set<UInt64>
     /// The ready nodes, which include draining ones only if all are draining.
@@ -42,7 +40,6 @@ struct Lineup: Equatable {
         (self.local, self.isInformed) = (local, isInformed)
         localKey = MasterAssignment.key(of: local)
         self.members = members.sorted { $0.candidate.address < $1.candidate.address }
-        isSticky = members.allSatisfy { $0.status.keepsAssignments || $0.status.sentinelPort == 0 }
         let ready = self.members.filter { isInformed && $0.status.isReady }
         candidates = ready.allSatisfy(\.status.isDraining) ? ready : ready.filter { !$0.status.isDraining }
     }
@@ -55,7 +52,7 @@ struct Lineup: Equatable {
     ///
     /// It is `nil` while the assigned one has yet to report, so that a node which joins moves no host by its ignorance.
     func master(for host: String, assigned: Master?) -> Master? {
-        if isSticky, let assigned {
+        if let assigned {
             if serving(assigned) != nil { return assigned }
             if unheard.contains(assigned.key) { return nil }
         }
@@ -80,7 +77,6 @@ struct Lineup: Equatable {
     /// The data ports of the other nodes come first, because StackExchange.Redis copes only with a new master that it has known as
     /// a replica. Of the replica ports, the master's own has the client's writes.
     func replicas(of master: Master) -> [ServingMember] {
-        guard isSticky else { return [] }
         let dataPorts = candidates.filter { $0.key != master.key }.compactMap {
             $0.serving(at: $0.status.dataPort)
         }
@@ -97,7 +93,7 @@ struct Lineup: Equatable {
     private func choose(for host: String, among members: [Member]) -> Master? {
         let chosen = MasterChoice(candidates: members.map(\.candidate)).master(for: host)
         return members.first { $0.candidate == chosen }.map {
-            Master(key: $0.key, isPlainPort: !isSticky || $0.status.dataPort == 0)
+            Master(key: $0.key, isPlainPort: $0.status.dataPort == 0)
         }
     }
 }

@@ -4,7 +4,6 @@ import GridIdentity
 /// Picks the master for a client host that has none, or has lost it.
 ///
 /// The choice depends only on the client's address and on the candidates, so Sentinels that are asked at once name the same node.
-/// It must stay that of 0.4.0, whose Sentinels choose anew for every question.
 struct MasterChoice {
     struct Candidate: Hashable {
         let node: NodeID

@@ -43,7 +43,7 @@ struct MasterRegister {
         guard let master = lineup.master(for: host, assigned: table[host]?.master) else { return view }
         view.candidates = lineup.candidates.map(\.candidate.node)
         (view.master, view.replicas) = (lineup.serving(master), lineup.replicas(of: master))
-        view.epoch = lineup.isSticky ? table[host]?.generation ?? 0 : 0
+        view.epoch = table[host]?.generation ?? 0
         return view
     }
 
@@ -88,7 +88,7 @@ struct MasterRegister {
     /// On the plain port, a connection that `wasDemoted` stays so when the host returns. StackExchange.Redis then opens another one
     /// beside it, and would alternate between two masters.
     func isDemoted(_ port: Port, towards host: String, wasDemoted: Bool = false) -> Bool {
-        guard port != .sentinel, lineup.isSticky else { return false }
+        guard port != .sentinel else { return false }
         // A node that has just restarted must not take back the clients that reconnect to it.
         guard let assignment = table[host] else { return port == .data && !lineup.isInformed }
         let own = MasterAssignment.Master(key: lineup.localKey, isPlainPort: port == .plain)

@@ -9,7 +9,7 @@ struct SourceDisruptions {
     private var deadCount = 0
     /// For GridCache: how often a member has failed so far.
     private var failureCount = 0
-    /// For GridCache: its `replica_count`, taken to be 1 for release 0.3.0 and earlier, which do not report it.
+    /// For GridCache: its `replica_count`.
     private var replicaCount = 1
 
     init(of connection: RedisConnection) throws(CommandProblem) {

@@ -57,13 +57,6 @@ extension LogEvent {
                 .with("remedy", "raise storage.max_memory_mb, add a node or delete keys")
         case .lacksCopies(false):
             self = LogEvent(.info, "node.memory_recovered")
-        case .uncompared(let slotCount):
-            self = LogEvent(.warn, "node.slots_uncompared").with("slots", slotCount)
-                .with(
-                    "reason",
-                    "a member of an older release cannot compare large slots, so they were sent whole"
-                )
-                .with("remedy", "upgrade all members")
         case .unfinished(let handoff) where handoff.refusedSlotCount > 0:
             self = LogEvent(.warn, "node.hand_over_unfinished").with("member", handoff.owner.name)
                 .with("keys", handoff.keyCount).with("slots", handoff.slotCount + handoff.refusedSlotCount)
@@ -123,8 +116,7 @@ extension LogEvent {
         case .notAccepted:
             return "not accepted"
         case .started, .clockCorrected, .keptOut, .misaddressed, .ready, .changed, .traced, .unfinished,
-            .lacksCopies,
-            .uncompared, .snapshot, .failed:
+            .lacksCopies, .snapshot, .failed:
             return nil
         }
     }
@@ -160,7 +152,7 @@ extension LogEvent {
         case .otherCluster:
             "not joined: give both nodes the same cluster_name, or remove \(address) from seed_addrs"
         case .unsupportedVersion:
-            "not joined: run gridcached versions with the same major protocol version on both nodes"
+            "not joined: \(LinkRefusal.upgradePath)"
         case .sameNode:
             "\(address) is this node itself: remove it from seed_addrs"
         case .malformedHello:
@@ -182,6 +174,7 @@ extension LogEvent {
         if stranger.refusal == .otherSettings {
             event = event.with(stranger.conflict).with("remedy", Self.remedy(for: stranger.conflict))
         }
+        if stranger.refusal == .unsupportedVersion { event = event.with("remedy", LinkRefusal.upgradePath) }
         if stranger.refusal == .otherCertificate { event = event.with("remedy", Self.certificateRemedy) }
         self = event
     }

@@ -17,14 +17,13 @@ final class ItemHarness {
     private var session: CommandSession
 
     /// Items have at most 1,024 bytes.
-    init(users: String? = nil, capabilities: Capabilities = .current, sharing other: ItemHarness? = nil)
+    init(users: String? = nil, sharing other: ItemHarness? = nil)
         throws
     {
         replica = try other?.replica ?? makeLoneReplica()
         let lone = replica.ownership
         Ownership(
-            table: lone.table, localIndex: 0, addresses: lone.addresses, outboxes: [nil],
-            capabilities: [capabilities]
+            table: lone.table, localIndex: 0, addresses: lone.addresses, outboxes: [nil]
         ).impose(on: replica)
         var configuration = SessionConfiguration()
         configuration.dialect = .memcached

@@ -14,8 +14,6 @@ struct KeyspaceModel {
 
     private var slots: [Slot] = []
     private var writeCount: UInt64 = 0
-    /// Whether no member of wire 1.0 takes part.
-    var supportsFences = true
 
     /// What there is among all keys; whoever lists them gets as many as he looks at, and never comes back.
     mutating func findings(_ clusterQuery: ClusterQuery, at now: WallTime) -> ClusterQueryResults {
@@ -33,10 +31,8 @@ struct KeyspaceModel {
         case .member, .syncStatus, .snapshots, .invalidate, .changes, .delivery, .visibility:
             return ClusterQueryResults()
         case .flush(let space):
-            var findings = ClusterQueryResults()
-            findings.isUnsupported = !supportsFences
-            if supportsFences { slots.removeAll { space == nil || KeySpace(of: $0.key.span) == space } }
-            return findings
+            slots.removeAll { space == nil || KeySpace(of: $0.key.span) == space }
+            return ClusterQueryResults()
         }
     }
 

@@ -39,27 +39,27 @@ final class LoneNode {
 
     /// A new client of another node, which owns nothing and so locks the keys of a transaction.
     func connectElsewhere(
-        primaryCount: Int = 1, capabilities: Capabilities = .current, lockTimer: LockTimer = LockTimer()
+        primaryCount: Int = 1, lockTimer: LockTimer = LockTimer()
     ) throws
         -> SessionHarness
     {
         let other = try makeLoneReplica(
             maximumValueByteCount: replica.store.configuration.maximumValueByteCount)
-        place(other, primaryCount: primaryCount, capabilities: capabilities)
+        place(other, primaryCount: primaryCount)
         let harness = SessionHarness(facilities: ClientFacilities(replica: other, lockTimer: lockTimer))
         harness.node = self
         return harness
     }
 
     /// Gives another node a placement in which it owns nothing; this node answers for all the primaries.
-    private func place(_ other: Replica, primaryCount: Int = 2, capabilities: Capabilities = .current) {
+    private func place(_ other: Replica, primaryCount: Int = 2) {
         let members = (0..<primaryCount).map { RingMember(id: NodeID(name: "primary-\($0)", epoch: 1)) }
         other.publish(
             Ownership(
                 table: PlacementTable(
                     members: members, configuration: PlacementConfiguration(replicaCount: 1)),
                 localIndex: nil, addresses: members.map { _ in replica.ownership.addresses[0] },
-                outboxes: members.map { _ in nil }, capabilities: members.map { _ in capabilities }))
+                outboxes: members.map { _ in nil }))
     }
 
     /// A new client of a sidecar that owns nothing, and sends its pipeline and its scripts here.

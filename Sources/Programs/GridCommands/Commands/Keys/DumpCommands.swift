@@ -120,7 +120,7 @@ struct DumpCommands {
             rule.labelling = .given
             return .change(rule, to: label.bytes + bytes, then: .restored)
         }
-        if value.hasExpiringFields { try client.requireFieldExpiry() }
+
         guard options.label == nil else { throw CommandError("ERR only strings can have tags") }
         return .change(
             UpdateRule(.operate(isRead: false), condition: condition, expiry: expiry),

@@ -12,7 +12,7 @@ extension CommandTable {
     private static let scriptedScanCount = 1_000
     /// How many keys one `SCAN` looks at, whatever the client says.
     private static let maximumScanCount = 100_000
-    /// How many keys are looked at together when all are counted or deleted.
+    /// How many keys are looked at together when all are counted.
     private static let pageCount = 10_000
     /// How many keys `RANDOMKEY` draws to find one in the selected database, before it searches for one.
     private static let maximumDrawCount = 32
@@ -120,14 +120,7 @@ extension CommandTable {
         return .clusterQuery(client.scoped(.list(from: cursor, limit: count, matching: pattern.namePattern)))
         {
             [type, pattern] findings, client in
-            // While the cluster has members without support for collections, every value counts as a string.
-            if let type, !findings.keys.isEmpty,
-                type != "string" || client.facilities.replica?.collections.isOpen == true
-            {
-                guard client.facilities.replica?.collections.isOpen == true else {
-                    client.writePage(ClusterQueryResults(), matching: pattern)
-                    return .replied
-                }
+            if let type, !findings.keys.isEmpty {
                 return writePage(findings, matching: pattern, ofType: type, client)
             }
             client.writePage(findings, matching: pattern)
@@ -170,12 +163,9 @@ extension CommandTable {
         return .administer(.removeAllEntries)
     }
 
-    /// Flushes one database, or all; while a member speaks wire protocol 1.0, the keys are listed and deleted instead.
+    /// Flushes one database, or all.
     static func flushCluster(_ space: KeySpace?) -> CommandOutcome {
-        .clusterQuery(.flush(space)) { findings, client in
-            guard !findings.isUnsupported else {
-                return deleteKeys(from: nil, ofAllSpaces: space == nil, client)
-            }
+        .clusterQuery(.flush(space)) { _, client in
             client.writeOkay()
             return .replied
         }
@@ -189,31 +179,6 @@ extension CommandTable {
         else {
             throw .syntax
         }
-    }
-
-    /// Deletes keys page by page: those of the selected key space, or all.
-    private static func deleteKeys(
-        from cursor: KeyCursor?, ofAllSpaces isForAll: Bool, _ client: ClientState
-    ) -> CommandOutcome {
-        let pattern = isForAll ? nil : KeyPattern(in: client.keySpace).namePattern
-        return .clusterQuery(.list(from: cursor, limit: pageCount, matching: pattern)) { findings, client in
-            let names = Set(findings.keys).filter { isForAll || client.keySpace.key(named: $0) != nil }
-            guard !names.isEmpty else {
-                return goOn(deletingFrom: findings.next, ofAllSpaces: isForAll, &client)
-            }
-            let deletions = names.map { client.change(EntryUpdate(key: $0, value: .delete)) }
-            return .proceed(deletions) { _, client in
-                goOn(deletingFrom: findings.next, ofAllSpaces: isForAll, &client)
-            }
-        }
-    }
-
-    private static func goOn(
-        deletingFrom next: KeyCursor?, ofAllSpaces isForAll: Bool, _ client: inout ClientState
-    ) -> CommandOutcome {
-        if let next { return deleteKeys(from: next, ofAllSpaces: isForAll, client) }
-        client.writeOkay()
-        return .replied
     }
 }
 

@@ -21,7 +21,7 @@ struct ItemDeletion: Sendable {
                 .begin(client, then: ending(with: reply))
         }
         var deletion = EntryUpdate(key: key, condition: .ifPresent, value: .delete)
-        if seesLeases, client.mayMarkItems { deletion.labelling = .leasing }
+        if seesLeases { deletion.labelling = .leasing }
         return .conclude([client.change(deletion)]) { answers, client in
             reply(answers[0].update.isApplied ? .done(nil) : .notFound, &client)
         }

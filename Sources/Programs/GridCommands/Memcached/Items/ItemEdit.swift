@@ -48,7 +48,7 @@ struct ItemEdit: Sendable {
             let (entry, decision) = try self.decision(on: answers[0], in: attempt, client)
             if case .leave(let outcome) = decision { return try attempt.finish(outcome, &client) }
             // By the primary's clock the entry may have expired and be kept only for its label; only a leasing update finds it then.
-            let mayBeKept = seesLeases && entry?.label != nil && client.mayMarkItems
+            let mayBeKept = seesLeases && entry?.label != nil
             return .proceed([client.change(update(for: decision, of: entry, mayBeKept: mayBeKept))]) {
                 answers, client throws(CommandError) in
                 try end(attempt, decision, on: entry, as: answers[0].update.version, &client)
@@ -127,7 +127,7 @@ struct ItemEdit: Sendable {
 
     /// The read at the primary on which a conditional write can build.
     static func look(at key: [UInt8], seesLeases: Bool, _ client: ClientState) -> CacheRequest {
-        seesLeases && client.mayMarkItems
+        seesLeases
             ? .update(LeaseClaim.look(at: key), concern: .one)
             : client.decide(SlotTransaction(steps: [.read(key: key)]))
     }

@@ -56,9 +56,10 @@ struct ItemFetch: Sendable {
     {
         let wantsLease = held.map { $0.lease == .none && needsLoad($0) } ?? (missExpiry != nil)
         guard wantsLease else { return try finish(held.map { .done($0) } ?? .notFound, &client) }
+        guard let replica = client.facilities.replica else { throw CommandError(.notReady, isUpdate: true) }
         var claim = LeaseClaim(
             of: key, tags: [], staleWindow: .zero, for: leaseDuration(over: nil, at: client.now),
-            at: try client.replicaForMarks(), wall: client.now)
+            at: replica, wall: client.now)
         // A plain read may be stale, so a claim on an existing value first reads it at the primary.
         let step = held == nil ? claim.begin(at: client.now) : .send(LeaseClaim.look(at: key))
         return try take(step, of: claim, seeing: nil, &client, finish)

@@ -14,7 +14,7 @@ struct ItemTouch: Sendable {
 
     func begin(_ client: ClientState, then finish: @escaping ItemContinuation) -> CommandOutcome {
         let isPast = expiry.applied(to: nil).map { $0 <= client.now } ?? false
-        guard client.mayMarkItems, !isPast else { return beginWithoutMark(client, then: finish) }
+        guard !isPast else { return beginWithoutMark(client, then: finish) }
         return ItemEdit(key: key) { decide($0, after: $1, $2) }.begin(client, then: finish)
     }
 
