@@ -32,23 +32,6 @@ struct CacheKeyTests {
         }
     }
 
-    @available(*, deprecated)
-    private struct Seat: CacheKey, CustomStringConvertible {
-        let row: Int
-        let number: Int
-
-        var description: String { "seat \(number)" }
-    }
-
-    private protocol Keyed {
-        static func key(row: Int, number: Int) -> any CacheKey
-    }
-
-    private enum Seats: Keyed {
-        @available(*, deprecated)
-        static func key(row: Int, number: Int) -> any CacheKey { Seat(row: row, number: number) }
-    }
-
     private func text(in bytes: Span<UInt8>) -> String {
         String(decoding: bytes.indices.map { bytes[$0] }, as: UTF8.self)
     }
@@ -81,18 +64,6 @@ struct CacheKeyTests {
         #expect(texts == ["E621E1F8-C36C-495A-93FC-0C247A3E6E5F"] + urls.map(\.description))
         #expect([text("ab".dropFirst()), text(Ticket(rawValue: 7))] == ["b", "T7"])
         #expect([text(Int32.min), text(UInt64.max)] == ["-2147483648", "18446744073709551615"])
-    }
-
-    @Test("A description names a key until it proves ambiguous, and no key gets the value of another")
-    func ambiguousDescription() async throws {
-        let texts = try TestCluster.ofFour().texts(at: 0)
-        // Through a protocol, so that the use of a deprecated conformance is no warning.
-        let seats: any Keyed.Type = Seats.self
-        #expect([1, 2, 1].map { text(seats.key(row: 1, number: $0)) } == ["seat 1", "seat 2", "seat 1"])
-
-        for row in [1, 2, 3, 1, 2] {
-            #expect(try await texts.get(seats.key(row: row, number: 1)) { "row \(row)" } == "row \(row)")
-        }
     }
 
     @Test("A long data URL is not shortened, as its description is")

@@ -35,7 +35,7 @@ struct CompilerMessageTests {
         return lines.indices.map { index in found.filter { $0.hasPrefix("<stdin>:\(index + 2):") }.joined() }
     }
 
-    @Test("A key whose description may be lossy gets a warning, and the remedy gets none")
+    @Test("A key whose description may be lossy is an error that names the remedy, which compiles")
     func keys() throws {
         let described = #"var description: String { "x" }"#
         let remedy =
@@ -58,7 +58,7 @@ struct CompilerMessageTests {
         let messages = try messages(for: doubtful + accepted + ["enum Plain: CacheKey { case a, b }"])
 
         for (line, message) in zip(doubtful, messages) {
-            #expect(!message.contains("error: ") && message.contains(remedy), "\(line)")
+            #expect(message.contains("error: ") && message.contains(remedy), "\(line)")
         }
         #expect(messages.dropLast().suffix(accepted.count).joined() == "")
         #expect(messages.last?.contains("the raw type String") == true)

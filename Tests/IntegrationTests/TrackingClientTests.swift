@@ -28,7 +28,7 @@ extension GridcachedTests {
                 import redis, sys, time
                 nodes = [redis.Redis(port=int(port)) for port in sys.argv[1:]]
                 deadline = time.time() + 30
-                while sum(node.info()['settled_slots'] for node in nodes) != 16384 * \(replicaCount) or nodes[1].info()['settled_slots'] == 0:
+                while sum(node.info()['synced_slots'] for node in nodes) != 16384 * \(replicaCount) or nodes[1].info()['synced_slots'] == 0:
                     assert time.time() < deadline
                     time.sleep(0.01)
                 """, first, second)
@@ -129,7 +129,7 @@ extension GridcachedTests {
             "A key space keeps to its limit, clients hear of what it evicts, and INFO tells of memory, times and errors"
         )
         func statistics() async throws {
-            let node = try ServerProcess.node("alpha", "--resp-key-space-limits", "1:64KiB")
+            let node = try ServerProcess.node("alpha", "--resp-database-limits", "1:64KiB")
             try await node.waitFor("node.ready")
 
             let output = try await run(

@@ -69,9 +69,9 @@ struct ServerGroup {
             // A new node is ready before the placement changes, while the others' slots still add up.
             nodes.allSatisfy {
                 $0["ready"] == "1" && $0["live_members"] == "\(nodes.count)"
-                    && $0["view_hash"] == nodes[0]["view_hash"] && $0["settled_slots"] != "0"
+                    && $0["view_hash"] == nodes[0]["view_hash"] && $0["synced_slots"] != "0"
             }
-                && nodes.compactMap { $0["settled_slots"].flatMap { Int($0) } }.reduce(0, +) == KeySlot.count
+                && nodes.compactMap { $0["synced_slots"].flatMap { Int($0) } }.reduce(0, +) == KeySlot.count
                     * copyCount
         }
     }

@@ -2,16 +2,7 @@
 
 extension MemberMetric {
     /// All metrics, in the order of a scrape and of the reference page.
-    package static let all = members + entries + loading + replication + zones + snapshots + formerNames
-
-    private static let formerNames = [
-        MemberMetric(.counter, "gridcache_returns_total", "The same as gridcache_ghost_hits_total.") {
-            .count($0.cache.ghostHitCount)
-        },
-        MemberMetric(.gauge, "gridcache_settled_slots", "The same as gridcache_synced_slots.") {
-            .count($0.cache.syncedSlotCount)
-        },
-    ]
+    package static let all = members + entries + loading + replication + zones + snapshots
 
     private static let members = [
         MemberMetric(

@@ -1,4 +1,4 @@
-// Release 0.2.0 uses the description of any type that has one as its key, so the raw value must not silently replace it.
+// A type with both a raw value and a description has to choose, because the wrong one would silently rename its stored keys.
 
 extension CacheKey where Self: RawRepresentable, RawValue: LosslessStringConvertible {
     /// Calls `body` with the text of the raw value.
@@ -10,17 +10,18 @@ extension CacheKey where Self: RawRepresentable, RawValue: LosslessStringConvert
 
 extension CacheKey
 where Self: RawRepresentable & CustomStringConvertible, RawValue: LosslessStringConvertible {
-    /// Calls `body` with the UTF-8 bytes of the description, and those of the key's fields once that has proved ambiguous.
+    /// Tells a type with a description what to write.
     @available(
-        *, deprecated,
+        *, unavailable,
         message: """
             a description may be the same for different keys. If this one is not, add \
             'func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { description.withKeyBytes(body) }'; \
             otherwise use a string that identifies the key there.
             """
     )
+    @_documentation(visibility: internal)
     public func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
-        DescribedKeys.shared.name(of: self).withCacheBytes(body)
+        preconditionFailure("an unavailable method was called")
     }
 }
 

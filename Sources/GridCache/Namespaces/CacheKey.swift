@@ -13,11 +13,6 @@ private import GridCollections
 ///     extension Seat: CacheKey {
 ///         func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { "\(row)/\(number)".withKeyBytes(body) }
 ///     }
-///
-/// A type with a `description` but no `withKeyBytes` uses that description as its key, with a deprecation warning. If two keys
-/// have the same description, they share one entry, so a process can get the value that another has stored for the other key.
-/// Once a process has seen both keys, it appends the fields to every key of that type. From then on it neither reads nor deletes
-/// the entries under the former keys.
 public protocol CacheKey: Hashable, Sendable {
     /// Calls `body` with the bytes of the key, which are borrowed until it returns.
     func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result
@@ -39,17 +34,18 @@ extension CacheKey {
 }
 
 extension CacheKey where Self: CustomStringConvertible {
-    /// Calls `body` with the UTF-8 bytes of the description, and those of the key's fields once that has proved ambiguous.
+    /// Tells a type with a description what to write.
     @available(
-        *, deprecated,
+        *, unavailable,
         message: """
             a description may be the same for different keys. If this one is not, add \
             'func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { description.withKeyBytes(body) }'; \
             otherwise use a string that identifies the key there.
             """
     )
+    @_documentation(visibility: internal)
     public func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
-        DescribedKeys.shared.name(of: self).withCacheBytes(body)
+        preconditionFailure("an unavailable method was called")
     }
 }
 

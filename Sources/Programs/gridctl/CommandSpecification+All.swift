@@ -67,13 +67,11 @@ extension CommandSpecification {
             ofNode + [
                 output,
                 Option("--database", "NUMBER", "Logical database of the key, as in SELECT (default: 0)."),
-                Option("--key-space", "NUMBER", "The same as --database."),
             ],
             "Shows a key's owners, what each of them holds, and why the key may be missing. Put -- before a "
                 + "KEY that starts with a dash."
         ) { arguments throws(CommandProblem) in
-            let former = try arguments.count("--key-space", in: 0...15, standard: 0)
-            let keySpace = try arguments.count("--database", in: 0...15, standard: former)
+            let keySpace = try arguments.count("--database", in: 0...15, standard: 0)
             return try NodeCommand(arguments).ask(.explain(key: arguments.operand, keySpace: keySpace))
         },
         CommandSpecification(

@@ -29,7 +29,7 @@ struct NodeCommand: Equatable {
             case .snapshots: "/v1/snapshot"
             case .statistics, .hotKeys: "/v1/stats"
             case .explain(let key, let keySpace):
-                "/v1/owners/\(PercentCoding.segment(key.utf8))?key_space=\(keySpace)"
+                "/v1/owners/\(PercentCoding.segment(key.utf8))?database=\(keySpace)"
             }
         }
     }

@@ -125,7 +125,7 @@ enum NodeReport {
             table.append(
                 percent(key["share_per_thousand"].count, of: 1_000),
                 key["key"].text.quotedForMessage
-                    + (key["key_space"].count > 0 ? " in database \(key["key_space"].count)" : ""),
+                    + (key["database"].count > 0 ? " in database \(key["database"].count)" : ""),
                 "\(key["sampled_reads"].count) of \(size)")
         }
         return table.text()

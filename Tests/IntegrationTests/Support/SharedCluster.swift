@@ -64,7 +64,7 @@ struct SharedCluster: SuiteTrait, TestScoping {
         }
         let isComplete =
             number(#"members{state="alive"}"#) == nodeCount
-            && number("owned_slots") == number("settled_slots")
-        return isComplete ? number("settled_slots") : 0
+            && number("owned_slots") == number("synced_slots")
+        return isComplete ? number("synced_slots") : 0
     }
 }

@@ -4,7 +4,7 @@ import Testing
 @Suite("Former names of settings")
 struct FormerNameTests {
     @Test(
-        "A former name sets the same in a file, a flag and a variable",
+        "A former name sets the same in a file; as a flag or a variable it is refused with the new name",
         arguments: [
             ("hot_cache_size", "near_cache_size", "7"), ("hot_cache_max_mb", "near_cache_max_mb", "7"),
             ("hot_read_cache_ttl", "near_cache_ttl", "7s"),
@@ -14,29 +14,28 @@ struct FormerNameTests {
             ("resp.key_space_limits", "resp.database_limits", "1:7MiB"),
         ])
     func everywhere(former: String, path: String, value: String) throws {
-        let words = former.split { "._".contains($0) }
-        for sources in [
-            ConfigurationSources(
-                file: "\(former.split(separator: ".").joined(separator: ":\n  ")): \(value)\n"),
-            ConfigurationSources("--" + words.joined(separator: "-"), value),
-            ConfigurationSources(
-                environment: ("GRIDCACHE_" + words.joined(separator: "_").uppercased(), value)),
+        let file = "\(former.split(separator: ".").joined(separator: ":\n  ")): \(value)\n"
+        let configuration = try ConfigurationSources(file: file).configuration()
+        #expect(Setting.text(of: path, in: configuration) == value)
+        #expect(configuration.warnings.isEmpty)
+
+        func flag(_ path: String) -> String { "--" + path.split { "._".contains($0) }.joined(separator: "-") }
+        func variable(_ path: String) -> String {
+            "GRIDCACHE_" + path.split(separator: ".").joined(separator: "_").uppercased()
+        }
+        for (sources, name) in [
+            (ConfigurationSources(flag(former), value), flag(path)),
+            (ConfigurationSources(environment: (variable(former), value)), variable(path)),
         ] {
-            let configuration = try sources.configuration()
-            #expect(Setting.text(of: path, in: configuration) == value)
-            #expect(configuration.warnings.isEmpty)
+            let problems = #expect(throws: ConfigurationProblems.self) { try sources.load() }
+            #expect("\(try #require(problems))".contains("is now called \(name)"))
         }
     }
 
-    @Test("Both names in one source are refused")
+    @Test("Both names in one file are refused")
     func both() {
-        for sources in [
-            ConfigurationSources(file: "hot_cache_size: 1\nnear_cache_size: 2\n"),
-            ConfigurationSources("--hot-cache-size", "1", "--near-cache-size", "2"),
-            ConfigurationSources(
-                environment: ("GRIDCACHE_HOT_CACHE_SIZE", "1"), ("GRIDCACHE_NEAR_CACHE_SIZE", "2")),
-        ] {
-            #expect(throws: ConfigurationProblems.self) { try sources.load() }
+        #expect(throws: ConfigurationProblems.self) {
+            try ConfigurationSources(file: "hot_cache_size: 1\nnear_cache_size: 2\n").load()
         }
     }
 }

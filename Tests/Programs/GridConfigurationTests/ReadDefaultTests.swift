@@ -10,7 +10,7 @@ struct ReadDefaultTests {
             ("--replica-count", "2", true), ("--near-cache-size", "0", true),
             ("--write-concern", "quorum", true),
             ("--resp-replica-addr", "off", true), ("--near-cache-size", "10", false),
-            ("--hot-cache-size", "10", false),
+            ("--near-cache-size", "10", false),
             ("--resp-replica-addr", "127.0.0.1:6380", false), ("--write-concern", "local", false),
             ("--read-from-primary", "false", false),
         ])

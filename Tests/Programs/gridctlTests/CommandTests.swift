@@ -70,7 +70,7 @@ struct CommandTests {
 
     @Test("Behind two dashes everything is a word, so that a key may begin with one")
     func dashes() throws {
-        let arguments = ["key", "explain", "--key-space", "1", "--", "--key"]
+        let arguments = ["key", "explain", "--database", "1", "--", "--key"]
 
         #expect(try Command(arguments, at: now).arguments.operand == "--key")
     }

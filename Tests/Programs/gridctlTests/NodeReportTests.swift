@@ -75,7 +75,7 @@ struct NodeReportTests {
         let command = try NodeCommand(
             Command(["key", "explain", "a/b", "-o", "json", "--address", "h:1"], at: now).arguments)
 
-        #expect(NodeCommand.Question.explain(key: "a/b", keySpace: 3).path == "/v1/owners/a%2Fb?key_space=3")
+        #expect(NodeCommand.Question.explain(key: "a/b", keySpace: 3).path == "/v1/owners/a%2Fb?database=3")
         #expect(command.client == NodeClient(address: "http://h:1", token: nil))
         #expect(command.wantsJSON)
     }

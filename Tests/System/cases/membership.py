@@ -181,7 +181,7 @@ def overlapping_joins(stage: Stage) -> None:
 
     def join(name: str, megabytes_per_second: int) -> Node:
         flags = ["--local-address", ANY_PORT, "--seed-addrs", first.address]
-        flags += ["--io-threads", "2", "--hand-over-mb-per-sec", str(megabytes_per_second)]
+        flags += ["--io-threads", "2", "--handoff-mb-per-sec", str(megabytes_per_second)]
         node = cluster.launch(name, stage.binaries, flags, LOOPBACK)
         wait_for(f"{name} to join", lambda: "node.ready" in node.log)
         return node

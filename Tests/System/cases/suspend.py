@@ -34,7 +34,7 @@ def _sleep_through_deletes(stage: Stage, *, by_hypervisor: bool) -> None:
     owner = cluster.join("owner", stage.binaries, host=owner_machine.install(LOOPBACK))
     cluster.settle()
     flags = ["--local-address", ANY_PORT, "--seed-addrs", awake.address, "--weight", "0"]
-    flags += ["--hot-cache-size", "10000"]
+    flags += ["--near-cache-size", "10000"]
     guest = cluster.launch("guest", stage.binaries, flags, guest_machine.install(LOOPBACK))
     wait_for("the guest to be ready", guest.is_ready)
     client, at_guest = stage.client(awake), stage.client(guest)
@@ -55,7 +55,7 @@ def _sleep_through_deletes(stage: Stage, *, by_hypervisor: bool) -> None:
     wait_for(
         "the deaths of both", lambda: awake.metrics()['members{state="alive"}'] == len(cluster.nodes) - 1
     )
-    wait_for("a placement without them", lambda: awake.metrics()["settled_slots"] == SLOT_COUNT)
+    wait_for("a placement without them", lambda: awake.metrics()["synced_slots"] == SLOT_COUNT)
     client.perform([("DEL", key) for key in deleted])
     time.sleep(max(0, wake_at - time.monotonic()))
 

@@ -9,7 +9,7 @@ from Tests.System.deployment.release import CHART, NAME, Values, helm, require_r
 from Tests.System.rig.network import tool
 
 MANIFESTS = CHART.parents[1] / "kubernetes"
-SMALLEST: Values = {"replicas": 1, "replicaCount": 1, "memory": "32Mi", "cpu": "100m"}
+SMALLEST: Values = {"replicas": 1, "copiesPerKey": 1, "memory": "32Mi", "cpu": "100m"}
 IN_BUCKET: Values = {
     "snapshots": {"url": "s3://bucket/cache"},
     "auth": {"existingSecret": "own"},
@@ -45,8 +45,7 @@ MISTAKES: list[tuple[Values, str]] = [
     ({"memory": "8Mi"}, "at least 32Mi"),
     ({"settings": {"storage": {"max_memory_mb": 8192}}}, "set memory instead"),
     ({"replica": 5}, "replica"),
-    ({"replicaCount": 5}, "5 exceeds the 3 pods. Set replicas"),
-    ({"replicaCount": 3, "copiesPerKey": 2}, "remove replicaCount"),
+    ({"replicaCount": 5}, "now called copiesPerKey"),
     ({"settings": {"replica_count": 3}, "copiesPerKey": 2}, "remove settings.replica_count"),
     ({"image": {"tag": 1.5}}, "tag"),
     ({"networkPolicy": {"clientNamespaces": ["*"]}}, "clientNamespaces"),
@@ -64,7 +63,6 @@ RENDERINGS: list[tuple[Values, list[str], str, bool]] = [
     ({"image": {"tag": 20270104}}, [], '"gridcached:20270104"', True),
     ({"image": {"tag": "0.4.0"}}, [], '"gridcached:0.4.0"', True),
     ({"replicas": 1}, [], "replica_count: 3", True),
-    ({"replicaCount": 2}, [], "replica_count: 2", True),
     ({"copiesPerKey": 5}, [], "replica_count: 5", True),
     ({}, [], "runAsUser: 10001", True),
     ({}, OPENSHIFT, FIXED_USER, False),

@@ -111,7 +111,6 @@ def whole_cluster_restarts(site: Site) -> None:
 
 
 def upgrade_from_parallel(site: Site) -> None:
-    """The former default of replicaCount exceeds the two pods."""
     path = CHART.relative_to(REPOSITORY)
     site.run(
         tool("git"), "-C", REPOSITORY, "archive", f"--output={site.folder}/chart.tar", PARALLEL_RELEASE, path
@@ -124,9 +123,10 @@ def upgrade_from_parallel(site: Site) -> None:
     release.write_keys()
     values: Values = {"replicas": 2, "podManagementPolicy": "OrderedReady"}
     require_refusal(site, "--cascade=orphan", values, "upgrade", NAME)
-    require_refusal(site, "cannot change from 3 to 2", {"replicaCount": 2}, "upgrade", NAME)
+    require_refusal(site, "cannot change from 3 to 2", {"copiesPerKey": 2}, "upgrade", NAME)
+    require_refusal(site, "now called copiesPerKey", {}, "upgrade", "--reuse-values", NAME)
 
-    notes = release.upgrade({}, "--reuse-values")
+    notes = release.upgrade({"copiesPerKey": 3, "replicaCount": None}, "--reuse-values")
     release.await_pods(2)
     require_ended(release, ("cache-1", False), ("cache-0", False))
     release.require_keys()

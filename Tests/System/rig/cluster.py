@@ -100,7 +100,7 @@ class Cluster:
         samples = [node.metrics() for node in self.nodes]
         copies = min(self._copies, len(samples))
         return sum(sample["owned_slots"] for sample in samples) == SLOT_COUNT * copies and all(
-            sample["owned_slots"] == sample["settled_slots"] > 0
+            sample["owned_slots"] == sample["synced_slots"] > 0
             and sample['members{state="alive"}'] == len(samples)
             for sample in samples
         )

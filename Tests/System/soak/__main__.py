@@ -20,7 +20,7 @@ PHASE_COUNT, REFERENCE_PHASE = 8, 2
 FEATURES = (
     *SMALL_MEMORY,
     *("--resp-key-events", "KEA"),
-    *("--hot-cache-size", "1000"),
+    *("--near-cache-size", "1000"),
     *("--storage-compression-dictionary", "true"),
 )
 # How much the resident memory of one node may grow; allocators settle slowly.

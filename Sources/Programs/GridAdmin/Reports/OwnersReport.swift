@@ -13,14 +13,18 @@ struct OwnersReport {
     let members: [GridCache.Member]
     let now: WallTime
 
-    /// Looks a key up; the parameter `database`, formerly `key_space`, is the number that Redis clients pass to `SELECT`.
+    /// Looks a key up; the parameter `database` is the number that Redis clients pass to `SELECT`.
     static func response(
         to request: HTTPRequest, encodedKey: Substring, at node: AdministeredNode
     ) async -> HTTPResponse {
         guard let name = PercentCoding.bytes(encodedKey), !name.isEmpty else {
             return .text(.badRequest, "the key is empty or not percent-encoded: '%' is %25")
         }
-        guard let number = Int64(request.parameters["database"] ?? request.parameters["key_space"] ?? "0"),
+        // Ignoring it would answer for another database.
+        guard request.parameters["key_space"] == nil else {
+            return .text(.badRequest, "key_space is now called database")
+        }
+        guard let number = Int64(request.parameters["database"] ?? "0"),
             let keySpace = KeySpace(number: number)
         else { return .text(.badRequest, "database takes a number from 0 to \(KeySpace.count - 1)") }
         let key = keySpace.name(of: name)

@@ -26,7 +26,6 @@ struct StatisticsReport {
             .init("misses", .number(cache.missCount)),
             .init("evictions", .number(cache.evictionCount)),
             .init("ghost_hits", .number(cache.ghostHitCount)),
-            .init("returns", .number(cache.ghostHitCount)),
             .init("expirations", .number(cache.expirationCount)),
             .init("accepted_writes", .number(cache.acceptedWriteCount)),
             .init("replicated_entries", .number(cache.replicatedEntryCount)),
@@ -36,7 +35,6 @@ struct StatisticsReport {
             .init("repaired_entries", .number(cache.repairedEntryCount)),
             .init("owned_slots", .number(cache.ownedSlotCount)),
             .init("synced_slots", .number(cache.syncedSlotCount)),
-            .init("settled_slots", .number(cache.syncedSlotCount)),
             .init("health_score", .number(cache.healthScore)),
             .init("clients", .number(clients?.connectedClientCount ?? 0)),
             .init("commands", .number(clients?.commandCount ?? 0)),
@@ -64,11 +62,10 @@ struct StatisticsReport {
         let (key, space) = (KeySpace.key(named: name), KeySpace(of: name.span))
         let segment = PercentCoding.segment(key)
         // HTTP serves the entries of database 0 only.
-        let path = space == .zero ? "/v1/keys/\(segment)" : "/v1/owners/\(segment)?key_space=\(space.number)"
+        let path = space == .zero ? "/v1/keys/\(segment)" : "/v1/owners/\(segment)?database=\(space.number)"
         return .map([
             .init("key", .text(String(decoding: key, as: UTF8.self))),
             .init("database", .number(space.number)),
-            .init("key_space", .number(space.number)),
             .init("path", .text(path)),
             .init("share_per_thousand", .number(hotKey.sharePerThousand)),
             .init("sampled_reads", .number(hotKey.sampledCount)),

@@ -35,14 +35,13 @@ struct EnvironmentScanner {
             filePath = text
         } else if name == Self.defaultSecretVariable {
             defaultSecretPath = text
-        } else if let index = Setting.index(named: name, spelling: Setting.environmentVariable) {
-            if let first = layer.assignments.first(where: { $0.index == index }) {
-                layer.problems.append(
-                    ConfigurationProblem(
-                        origin, "\(first.origin) is another name of this variable; set one of them"))
-            }
+        } else if let index = Setting.all.firstIndex(where: { $0.environmentVariable == name }) {
             layer.assignments.append(
                 SettingAssignment(index: index, input: DocumentNode(argument: text), origin: origin))
+        } else if let path = Setting.path(formerlyNamed: name, spelling: Setting.environmentVariable) {
+            layer.problems.append(
+                ConfigurationProblem(
+                    origin, "this variable is now called \(Setting.environmentVariable(for: path))"))
         } else if Self.isServiceLink(name, text) {
             serviceLinks.append(name.clippedForMessage)
         } else if let meant = Self.variable(closeTo: name) {

@@ -61,7 +61,7 @@ struct FileScanner {
             // A key may be a dotted path, as the reference spells settings.
             if Self.mapNames.contains(path) {
                 scan(field.value, in: path)
-            } else if let index = Setting.index(of: path) {
+            } else if let index = Setting.index(of: Setting.path(formerlyNamed: path) ?? path) {
                 assign(field, to: index)
             } else if let known = GridKVField.all.first(where: { $0.path == path }) {
                 if field.value.isNull { continue }

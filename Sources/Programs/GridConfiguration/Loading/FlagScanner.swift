@@ -53,22 +53,22 @@ struct FlagScanner {
     }
 
     private mutating func scanSetting(_ name: String, _ inlineValue: String?) {
-        guard let index = Setting.index(named: name, spelling: Setting.flag) else {
+        guard let index = Setting.all.firstIndex(where: { $0.flag == name }) else {
             let all =
                 [Self.fileFlag, Self.helpFlag, Self.fullHelpFlag, Self.versionFlag] + Setting.all.map(\.flag)
             let advice = RedisDirective(named: name.dropFirst(2)).map {
                 "this is a flag of Redis; use \(Self.asFlags($0.equivalent))"
             }
-            report(name, advice ?? unknownName(name, of: "flag", among: all, prefix: "--"))
+            let renaming = Setting.path(formerlyNamed: name, spelling: Setting.flag).map {
+                "this flag is now called \(Setting.flag(for: $0))"
+            }
+            report(name, renaming ?? advice ?? unknownName(name, of: "flag", among: all, prefix: "--"))
             // Skip the unknown flag's value, so that it is not reported as a stray argument.
             if inlineValue == nil { _ = scanner.takeValue() }
             return
         }
         let form = Setting.all[index].form
         guard let text = value(of: name, inline: inlineValue, isBoolean: form == .boolean) else { return }
-        if let first = layer.assignments.first(where: { $0.index == index }), first.origin != .flag(name) {
-            report(name, "\(first.origin) is another name of this flag; give one of them")
-        }
         layer.assignments.append(
             SettingAssignment(index: index, input: DocumentNode(argument: text), origin: .flag(name)))
     }

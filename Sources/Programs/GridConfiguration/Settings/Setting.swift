@@ -46,13 +46,8 @@ package struct Setting: Sendable {
         return (try? set(input, in: &configuration)) != nil
     }
 
-    /// The position in ``all`` of the setting that is or was called `path`.
-    static func index(of path: String) -> Int? { index(named: path) { $0 } }
-
-    /// The position in ``all`` of the setting whose current or former path, converted by `spelling`, is `name`.
-    static func index(named name: String, spelling: (String) -> String) -> Int? {
-        all.firstIndex { spelling($0.path) == name || $0.formerPath.map(spelling) == name }
-    }
+    /// The position in ``all`` of the setting that is called `path`.
+    static func index(of path: String) -> Int? { all.firstIndex { $0.path == path } }
 
     /// The value in `configuration`, written as a flag would take it.
     package func text(of configuration: SidecarConfiguration) -> String { read(configuration) }
@@ -97,16 +92,19 @@ extension Setting {
         EnvironmentScanner.prefix + path.map { $0 == "." ? "_" : $0.uppercased() }.joined()
     }
 
-    /// The path in earlier releases, which files, flags and variables may still use.
-    var formerPath: String? { Self.formerPaths[path] }
+    /// The current path of a setting that was called `name`, in the way that `spelling` writes paths.
+    static func path(formerlyNamed name: String, spelling: (String) -> String = { $0 }) -> String? {
+        renamedPaths.first { spelling($0.former) == name }?.current
+    }
 
-    private static let formerPaths = [
-        "near_cache_size": "hot_cache_size",
-        "near_cache_max_mb": "hot_cache_max_mb",
-        "near_cache_ttl": "hot_read_cache_ttl",
-        "handoff_mb_per_sec": "hand_over_mb_per_sec",
-        "membership.bootstrap_timeout": "membership.founder_grace",
-        "resp.database_ttls": "resp.key_space_ttls",
-        "resp.database_limits": "resp.key_space_limits",
+    /// Stored files may use the former paths; flags and variables may not.
+    private static let renamedPaths: [(former: String, current: String)] = [
+        ("hot_cache_size", "near_cache_size"),
+        ("hot_cache_max_mb", "near_cache_max_mb"),
+        ("hot_read_cache_ttl", "near_cache_ttl"),
+        ("hand_over_mb_per_sec", "handoff_mb_per_sec"),
+        ("membership.founder_grace", "membership.bootstrap_timeout"),
+        ("resp.key_space_ttls", "resp.database_ttls"),
+        ("resp.key_space_limits", "resp.database_limits"),
     ]
 }

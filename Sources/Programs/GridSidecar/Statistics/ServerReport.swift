@@ -250,7 +250,6 @@ struct ServerReport {
             ("member_failures", snapshot.crashCount),
             ("replica_count", snapshot.identity.settings.replicaCount),
             ("synced_slots", snapshot.syncedSlotCount),
-            ("settled_slots", snapshot.syncedSlotCount),
             ("health_score", overview.condition.healthScore),
             ("held_down", overview.condition.isHeldDown ? 1 : 0),
             ("on_trial", overview.condition.isOnTrial ? 1 : 0),

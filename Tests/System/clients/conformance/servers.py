@@ -95,7 +95,7 @@ def cluster(gridcached: Sequence[str], entry: int) -> Server:
     def is_settled() -> bool:
         texts = [output(["redis-cli", "-p", str(port), "info", "gridcache"]) for port in ports]
         reports = [dict(line.split(":", 1) for line in text.splitlines() if ":" in line) for text in texts]
-        settled = [int(report.get("settled_slots", 0)) for report in reports]
+        settled = [int(report.get("synced_slots", 0)) for report in reports]
         return (
             all(report.get("live_members") == str(MEMBER_COUNT) for report in reports)
             and min(settled) > 0

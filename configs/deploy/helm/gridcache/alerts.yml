@@ -146,7 +146,7 @@ groups:
             The node follows the time of the others. Check time synchronization on all machines.
 
       - alert: GridCacheMemoryTooSmall
-        expr: rate(gridcache_returns_total[30m]) > 0.1 * rate(gridcache_accepted_writes_total[30m])
+        expr: rate(gridcache_ghost_hits_total[30m]) > 0.1 * rate(gridcache_accepted_writes_total[30m])
         for: 30m
         labels: {severity: info}
         annotations:

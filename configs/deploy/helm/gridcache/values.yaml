@@ -12,7 +12,7 @@ replicas: 3
 memory: 1Gi
 # The CPU request of each node, in cores or such as 500m. The number of I/O threads follows from it.
 cpu: 1
-# How many nodes hold each key (default: 3; formerly replicaCount). Neither this nor the cluster's name (default: the
+# How many nodes hold each key (default: 3). Neither this nor the cluster's name (default: the
 # release's) can change while the cluster runs.
 copiesPerKey: null
 clusterName: ""

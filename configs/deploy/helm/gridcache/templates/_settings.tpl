@@ -17,24 +17,15 @@
 {{- add 60 (div (include "gridcache.mebibytes" .) 32) -}}
 {{- end }}
 
-{{/*
-replicaCount is the former name, which other charts use for the number of pods. A release that runs with it may keep it,
-as 'helm upgrade --reuse-values' does with the former default.
-*/}}
+{{/* Ignoring replicaCount would change the number of copies of a release that was installed with it. */}}
 {{- define "gridcache.copiesPerKey" -}}
-{{- $count := .Values.copiesPerKey | default .Values.replicaCount | default 3 | int -}}
+{{- if .Values.replicaCount -}}
+{{- fail (printf "replicaCount is now called copiesPerKey; set that to %d and replicaCount to null. The number of pods is replicas" (int .Values.replicaCount)) -}}
+{{- end -}}
+{{- $count := .Values.copiesPerKey | default 3 | int -}}
 {{- $setting := get (.Values.settings | default dict) "replica_count" | int -}}
 {{- if and .Values.copiesPerKey $setting (ne $setting $count) -}}
 {{- fail (printf "copiesPerKey is %d, but settings.replica_count is %d; remove settings.replica_count" $count $setting) -}}
-{{- end -}}
-{{- with .Values.replicaCount | int -}}
-{{- if ne . $count -}}
-{{- fail (printf "copiesPerKey is %d, but its former name replicaCount is %d; remove replicaCount" $count .) -}}
-{{- end -}}
-{{- $installed := get (include "gridcache.installedSettings" $ | fromYaml) "replica_count" | int -}}
-{{- if and (gt . (int $.Values.replicas)) (ne . $installed) (not $.Values.copiesPerKey) -}}
-{{- fail (printf "replicaCount is the number of copies of each key, and %d exceeds the %d pods. Set replicas for the number of pods, or copiesPerKey for the copies" . (int $.Values.replicas)) -}}
-{{- end -}}
 {{- end -}}
 {{- $count -}}
 {{- end }}
