@@ -26,7 +26,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private let router: ReadRouter
     private var reads: ReadCoordinator
     private var boundedReads: BoundedReadCoordinator
-    private var writes: WriteCoordinator
+    private var forwarding: ForwardingCoordinator
     private var batcher: RequestBatcher
     private var batchServer: RequestBatchServer
     private var polls: SharedPolls
@@ -61,7 +61,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         router = ReadRouter(replica: replica, postponement: postponement)
         reads = ReadCoordinator(replica: replica, configuration: configuration)
         boundedReads = BoundedReadCoordinator(replica: replica, configuration: configuration)
-        writes = WriteCoordinator(replica: replica, plane: number, configuration: configuration)
+        forwarding = ForwardingCoordinator(replica: replica, plane: number, configuration: configuration)
         batcher = RequestBatcher(replica: replica, configuration: configuration)
         batchServer = RequestBatchServer(replica: replica, postponement: postponement, clock: clock)
         polls = SharedPolls(replica: replica, configuration: configuration)
@@ -97,7 +97,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             rpc.skipObsoleteAlarms()
             var next = min(min(rpc.nextAlarm, sender.nextDeadline), rpc.links.nextDeadline ?? .distantFuture)
             next = min(min(next, batcher.nextDeadline), min(reads.nextDeadline, boundedReads.nextDeadline))
-            next = min(next, min(writes.nextDeadline, min(fences.nextDeadline, queries.nextDeadline)))
+            next = min(next, min(forwarding.nextDeadline, min(fences.nextDeadline, queries.nextDeadline)))
             next = min(
                 min(next, changes.nextDeadline), min(invalidations.nextDeadline, fenceExchange.nextDeadline))
             next = min(
@@ -114,7 +114,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     @inline(__always)
     package var operationCount: Int {
         @inline(__always) get {
-            reads.count + boundedReads.count + writes.count + batcher.count + fences.count + polls.count
+            reads.count + boundedReads.count + forwarding.count + batcher.count + fences.count + polls.count
         }
     }
 
@@ -128,7 +128,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             rpc.effects.links.isEmpty && rpc.effects.completed.isEmpty, "effects are kept from the driver")
         let waits = [
             (reads.count, reads.nextDeadline), (boundedReads.count, boundedReads.nextDeadline),
-            (writes.count, writes.nextDeadline), (fences.count, fences.nextDeadline),
+            (forwarding.count, forwarding.nextDeadline), (fences.count, fences.nextDeadline),
             (batcher.count, batcher.nextDeadline), (invalidations.count, invalidations.nextDeadline),
             (changes.count, changes.nextDeadline), (polls.count, polls.nextDeadline),
         ]
@@ -161,9 +161,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         for lost in rpc.links.superviseLinks(at: now.instant, into: &rpc.effects.links) {
             failRequests(on: lost.link, wereSent: lost.wasEstablished, at: now)
         }
-        batcher.reachedDeadline(&reads, &writes, over: &rpc, at: now)
-        polls.reachedDeadline(&batchServer, &reads, &writes, over: &rpc, at: now)
-        writes.reachedDeadline(over: &rpc, at: now)
+        batcher.reachedDeadline(&reads, &forwarding, over: &rpc, at: now)
+        polls.reachedDeadline(&batchServer, &reads, &forwarding, over: &rpc, at: now)
+        forwarding.reachedDeadline(over: &rpc, at: now)
         resumeDegradedReads(at: now)
         reads.reachedDeadline(over: &rpc, at: now)
         boundedReads.reachedDeadline(over: &rpc, at: now)
@@ -192,8 +192,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
     package mutating func sendRequestBatches(at now: Moment, into effects: inout DataPlaneEffects) {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
-        batcher.dispatch(&reads, &writes, over: &rpc, at: now)
-        polls.dispatch(&batchServer, &reads, &writes, over: &rpc, at: now)
+        batcher.dispatch(&reads, &forwarding, over: &rpc, at: now)
+        polls.dispatch(&batchServer, &reads, &forwarding, over: &rpc, at: now)
         resumeDegradedReads(at: now)
         rpc.flush()
     }
@@ -210,7 +210,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     package mutating func resume(_ waiter: LockWaiter, at now: Moment, into effects: inout DataPlaneEffects) {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
-        writes.resume(waiter, over: &rpc, at: now)
+        forwarding.resume(waiter, over: &rpc, at: now)
         resumeDegradedReads(at: now)
         rpc.flush()
     }
@@ -247,7 +247,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         reads.ownershipChanged(to: ownership)
         for address in departed {
             // Answers to forwarded requests may be in transit to or from the member, so the connection stays a little longer.
-            if writes.count + batcher.count + polls.count > 0, !rpc.isSilent(address, at: now) {
+            if forwarding.count + batcher.count + polls.count > 0, !rpc.isSilent(address, at: now) {
                 let delay =
                     replica.completeness.haveLeft(
                         former.nodes(former.others.filter { former.addresses[Int($0)] == address }))
@@ -328,7 +328,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 forwarded.adopt(size)
                 forwarded.options.wantsInvalidation =
                     plane.replica.changeWatch.isWatching && forwarded.hasSlot { !plane.replica.owns($0) }
-                try plane.writes.begin(forwarded, over: &plane.rpc, at: now)
+                try plane.forwarding.begin(forwarded, over: &plane.rpc, at: now)
             }
         }
     }
@@ -441,7 +441,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
     {
         begin(single.id, at: now, into: &effects) { (plane, _) throws(OperationFailure) in
             try single.begin(
-                at: plane.replica, plane.configuration, &plane.reads, &plane.writes, over: &plane.rpc, at: now
+                at: plane.replica, plane.configuration, &plane.reads, &plane.forwarding, over: &plane.rpc,
+                at: now
             )
         }
     }
@@ -544,7 +545,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     }
 
     private mutating func resumeDegradedReads(at now: Moment) {
-        while let forwarded = writes.takeDegradedRead() {
+        while let forwarded = forwarding.takeDegradedRead() {
             reads.begin(degraded: forwarded, over: &rpc, at: now)
         }
     }
@@ -587,7 +588,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case DataKind.read: try router.serve(message, &reader, over: &rpc, at: now)
         case DataKind.requestBatch:
             guard try batchServer.serve(message, &reader, over: &rpc, at: now) else { break }
-            polls.begin(&batchServer, &reads, &writes, over: &rpc, at: now)
+            polls.begin(&batchServer, &reads, &forwarding, over: &rpc, at: now)
         case DataKind.sharedPoll: try polls.serve(message, &reader, over: &rpc, at: now)
         case DataKind.replicate, DataKind.replicateWithDeltas:
             try receiver.serveBatch(message, &reader, from: links.peer(of: link), over: &rpc, at: now)
@@ -598,9 +599,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case DataKind.renewal: try copyLeases.serveRenewal(message, &reader, over: &rpc, at: now.instant)
         case DataKind.recall: try copyLeases.serveRecall(message, &reader, over: &rpc, at: now)
         case DataKind.forwardedRequest:
-            try writes.serveForwardedRequest(
+            try forwarding.serveForwardedRequest(
                 message, &reader, tracedBy: trace, unless: overload, over: &rpc, at: now)
-        case DataKind.replicaQuery: try writes.serveReplicaQuery(message, &reader, over: &rpc, at: now)
+        case DataKind.replicaQuery: try forwarding.serveReplicaQuery(message, &reader, over: &rpc, at: now)
         case DataKind.slotClaim: try confirmation.serve(message, &reader, over: &rpc, at: now)
         case DataKind.flush: try fences.serve(message, &reader, over: &rpc, at: now)
         case DataKind.invalidation:
@@ -662,13 +663,13 @@ package struct DataPlane: ~Copyable, LinkOwner {
             if !isTaken { fail(request, key, wasSent: kind != DataKind.unsupported, at: now) }
         }
         switch request.purpose {
-        case .write(let question):
+        case .forwarding(let question):
             guard
-                try writes.receive(kind: kind, &reader, message.header, to: question, over: &rpc, at: now)
+                try forwarding.receive(kind: kind, &reader, message.header, to: question, over: &rpc, at: now)
             else { return }
         case .requestBatch(let batch) where kind == DataKind.requestBatchReply:
             try batcher.receive(
-                &reader, message.header, sentAt: request.sentAt, for: batch, &reads, &writes, over: &rpc,
+                &reader, message.header, sentAt: request.sentAt, for: batch, &reads, &forwarding, over: &rpc,
                 at: now)
         case .read(let read, let node) where kind == DataKind.readAnswer:
             try reads.receive(&reader, from: node, sentAt: request.sentAt, for: read, over: &rpc, at: now)
@@ -677,7 +678,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
             guard reads.postpone(read, byteCount: byteCount, over: &rpc) else { return }
         case .sharedPoll(let poll, let node) where kind == DataKind.sharedPollAnswer:
             let holdings = try reader.readBytes(reader.remainingByteCount)
-            polls.receive(holdings, from: node, for: poll, &batchServer, &reads, &writes, over: &rpc, at: now)
+            polls.receive(
+                holdings, from: node, for: poll, &batchServer, &reads, &forwarding, over: &rpc, at: now)
         case .boundedRead(let read, let node) where kind == DataKind.boundedAnswer:
             boundedReads.receive(try reader.readBoundedAnswer(), from: node, for: read, over: &rpc, at: now)
         case .watermark where kind == DataKind.watermarkAnswer:
@@ -742,10 +744,11 @@ package struct DataPlane: ~Copyable, LinkOwner {
     {
         switch request.purpose {
         case .requestBatch(let batch):
-            batcher.fail(batch, wasSent: wasSent, &reads, &writes, over: &rpc, at: now)
+            batcher.fail(batch, wasSent: wasSent, &reads, &forwarding, over: &rpc, at: now)
         case .read(let read, let node): reads.fail(node, for: read, over: &rpc, at: now)
         case .sharedPoll(let poll, let node):
-            polls.receive(Span(), from: node, for: poll, &batchServer, &reads, &writes, over: &rpc, at: now)
+            polls.receive(
+                Span(), from: node, for: poll, &batchServer, &reads, &forwarding, over: &rpc, at: now)
         case .boundedRead(let read, let node):
             boundedReads.receive(nil, from: node, for: read, over: &rpc, at: now)
         case .watermark: boundedReads.receive(nil, to: key, over: &rpc, at: now)
@@ -753,8 +756,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .hotKeyRefill: refill.receive(nil, to: key, over: &rpc, at: now)
         case .collectionPart(let collection): transfers.receive(nil, ofKey: collection, at: now)
         case .slotClaim: confirmation.fail(over: &rpc)
-        case .write(let question):
-            writes.fail(question, wasSent: wasSent, over: &rpc, at: now)
+        case .forwarding(let question):
+            forwarding.fail(question, wasSent: wasSent, over: &rpc, at: now)
         case .flush(let flush, let node):
             fences.receive(nil, from: node, for: flush, over: &rpc, at: now)
         case .invalidation(let invalidation, let node):
@@ -810,7 +813,7 @@ extension PeerRequest {
         /// A request for the next part of the collection with this key.
         case collectionPart([UInt8])
         case slotClaim
-        case write(WriteCoordinator.Question)
+        case forwarding(ForwardingCoordinator.Question)
         case flush(FlushCoordinator.Key, node: UInt16)
         case invalidation(InvalidationCoordinator.Key, node: UInt16)
         case fences(NodeID)

@@ -15,7 +15,7 @@ struct RequestBatchReplies {
         case declined
         /// Nothing was done, and the request has to be admitted again for an answer of this length.
         case postponed(byteCount: Int)
-        /// The ``WriteCoordinator`` has taken the request over, or this node has yet to get the new entry.
+        /// The ``ForwardingCoordinator`` has taken the request over, or this node has yet to get the new entry.
         case unfinished(ForwardedAnswer, isMerged: Bool = false)
     }
 

@@ -11,7 +11,7 @@ import GridWire
 /// Gathers the requests that a loop has for each owner, sends them as one ``RequestBatch``, and completes them from its replies.
 ///
 /// Normally the batcher keeps only the batch, and reuses its buffers. A declined request starts again as a ``SingleRequest``. If
-/// the member stalls or the connection is lost, reads that any owner may answer are hedged, and the ``WriteCoordinator`` adopts
+/// the member stalls or the connection is lost, reads that any owner may answer are hedged, and the ``ForwardingCoordinator`` adopts
 /// the other requests as if each had been sent on its own. A member that is merely busy keeps getting batches, since single
 /// requests would cost both sides several times as much. Requests of one client for one key travel as a ``RequestChain``.
 struct RequestBatcher: ~Copyable {
@@ -36,7 +36,7 @@ struct RequestBatcher: ~Copyable {
         case batched
         /// The ``ReadCoordinator`` continues it as a single read.
         case hedged
-        /// The ``WriteCoordinator`` has adopted it, and expects its answer under this key.
+        /// The ``ForwardingCoordinator`` has adopted it, and expects its answer under this key.
         case adopted(PeerRequest.Key)
         /// It is a follower, and has left with the first request of its chain.
         case accompanying
@@ -197,7 +197,7 @@ struct RequestBatcher: ~Copyable {
 
     /// Sends the batches that are open.
     mutating func dispatch(
-        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        _ reads: inout ReadCoordinator, _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) {
         endChain()
@@ -210,7 +210,7 @@ struct RequestBatcher: ~Copyable {
             }
             sent.remove(key)
             for index in pending.batch.items.indices {
-                begin(index, of: pending, &reads, &writes, over: &rpc, at: now)
+                begin(index, of: pending, &reads, &forwarding, over: &rpc, at: now)
             }
         }
     }
@@ -257,7 +257,7 @@ struct RequestBatcher: ~Copyable {
     /// Reads the replies to a batch; requests whose replies cannot be read are failed.
     mutating func receive(
         _ reader: inout WireReader, _ header: DataHeader, sentAt: Instant, for key: Key,
-        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        _ reads: inout ReadCoordinator, _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) throws(WireError) {
         guard var pending = sent.remove(key) else { return }
@@ -266,9 +266,10 @@ struct RequestBatcher: ~Copyable {
         var index = 0
         do throws(WireError) {
             try complete(
-                &pending, from: &index, &reader, clock: header.clock, &reads, &writes, over: &rpc, at: now)
+                &pending, from: &index, &reader, clock: header.clock, &reads, &forwarding, over: &rpc, at: now
+            )
         } catch {
-            fail(&pending, from: index, wasSent: true, &reads, &writes, over: &rpc, at: now)
+            fail(&pending, from: index, wasSent: true, &reads, &forwarding, over: &rpc, at: now)
             throw error
         }
         guard spares.count < Self.maximumSpareCount, pending.batch.byteCount <= Self.maximumSpareByteCount
@@ -282,7 +283,7 @@ struct RequestBatcher: ~Copyable {
     private mutating func complete(
         _ pending: inout Pending, from index: inout Int, _ reader: inout WireReader,
         clock: HybridTimestamp,
-        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        _ reads: inout ReadCoordinator, _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) throws(WireError) {
         var replies = RequestBatchReplies(replica: replica, askedAt: pending.attempt.askedAt)
@@ -293,7 +294,7 @@ struct RequestBatcher: ~Copyable {
         var unmerged: [(index: Int, answer: CacheAnswer)] = []
         defer {
             if !unmerged.isEmpty {
-                fetchCopy(for: &unmerged, of: pending, clock, &writes, over: &rpc, at: now)
+                fetchCopy(for: &unmerged, of: pending, clock, &forwarding, over: &rpc, at: now)
             }
         }
         while index < items.count {
@@ -303,10 +304,10 @@ struct RequestBatcher: ~Copyable {
             let isFollowed = index + 1 < items.count && items[index + 1].request.isFollower
             if isFollowed, !pending.fates.isEmpty, case .adopted(let request) = pending.fates[index] {
                 let chain = RequestChain(at: index, in: pending.batch)
-                guard writes.withdraw(request, over: &rpc) else {
+                guard forwarding.withdraw(request, over: &rpc) else {
                     let answers = try replies.readLate(
                         &reader, to: chain.range, of: pending.batch, at: now.wall)
-                    writes.receive(
+                    forwarding.receive(
                         chain.lateAnswer(from: answers), clock: clock, to: request, over: &rpc, at: now)
                     index = chain.range.upperBound
                     continue
@@ -328,7 +329,7 @@ struct RequestBatcher: ~Copyable {
                 count -= 1
                 rpc.complete(item.id, with: answer)
             case (.declined, .batched):
-                begin(index, of: pending, &reads, &writes, over: &rpc, at: now)
+                begin(index, of: pending, &reads, &forwarding, over: &rpc, at: now)
             case (.postponed(let byteCount), .batched):
                 count -= 1
                 rpc.postpone(item.id, as: RequestSize(byteCount: byteCount))
@@ -338,12 +339,13 @@ struct RequestBatcher: ~Copyable {
                 }
                 unmerged.append((index, decided))
             case (.unfinished(let answer, let isMerged), .adopted(let request)):
-                writes.receive(answer, isMerged: isMerged, clock: clock, to: request, over: &rpc, at: now)
-            case (.postponed(let byteCount), .adopted(let request)) where writes.withdraw(request, over: &rpc):
+                forwarding.receive(answer, isMerged: isMerged, clock: clock, to: request, over: &rpc, at: now)
+            case (.postponed(let byteCount), .adopted(let request))
+            where forwarding.withdraw(request, over: &rpc):
                 rpc.postpone(item.id, as: RequestSize(byteCount: byteCount))
             case (.declined, .adopted(let request)), (.told, .adopted(let request)),
                 (.postponed, .adopted(let request)):
-                writes.receive(.again, clock: clock, to: request, over: &rpc, at: now)
+                forwarding.receive(.again, clock: clock, to: request, over: &rpc, at: now)
             case (_, .hedged), (_, .accompanying):
                 break
             }
@@ -355,16 +357,17 @@ struct RequestBatcher: ~Copyable {
                 }
                 unmerged.removeAll(keepingCapacity: true)
             } else if !unmerged.isEmpty, !isFollowed {
-                fetchCopy(for: &unmerged, of: pending, clock, &writes, over: &rpc, at: now)
+                fetchCopy(for: &unmerged, of: pending, clock, &forwarding, over: &rpc, at: now)
             }
             index += 1
         }
     }
 
-    /// Has the ``WriteCoordinator`` fetch the entry that the last of some writes of one key has made, and then answer them all.
+    /// Has the ``ForwardingCoordinator`` fetch the entry that the last of some writes of one key has made, and then answer them all.
     private mutating func fetchCopy(
         for unmerged: inout [(index: Int, answer: CacheAnswer)], of pending: borrowing Pending,
-        _ clock: HybridTimestamp, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
+        _ clock: HybridTimestamp, _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC,
+        at now: Moment
     ) {
         count -= unmerged.count
         let (last, items) = (unmerged.removeLast(), pending.batch.items)
@@ -375,22 +378,22 @@ struct RequestBatcher: ~Copyable {
                     CompletedOperation(operation: items[$0.index].id, answer: $0.answer)
                 })
         }
-        let request = writes.adopt(
+        let request = forwarding.adopt(
             forwarded, sentTo: pending.node, in: pending.ownership, pending.attempt, over: &rpc, at: now)
-        writes.receive(.decided(last.answer), clock: clock, to: request, over: &rpc, at: now)
+        forwarding.receive(.decided(last.answer), clock: clock, to: request, over: &rpc, at: now)
     }
 
     /// Handles a batch that will get no answer; `wasSent` tells whether it may have been executed nonetheless.
     mutating func fail(
-        _ key: Key, wasSent: Bool, _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator,
+        _ key: Key, wasSent: Bool, _ reads: inout ReadCoordinator, _ forwarding: inout ForwardingCoordinator,
         over rpc: inout PeerRPC, at now: Moment
     ) {
         guard var pending = sent.remove(key) else { return }
-        fail(&pending, from: 0, wasSent: wasSent, &reads, &writes, over: &rpc, at: now)
+        fail(&pending, from: 0, wasSent: wasSent, &reads, &forwarding, over: &rpc, at: now)
     }
 
     mutating func reachedDeadline(
-        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        _ reads: inout ReadCoordinator, _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) {
         while let (key, task) = timetable.takeDue(at: now.instant) {
@@ -406,7 +409,7 @@ struct RequestBatcher: ~Copyable {
             case .expire: break
             }
             release(
-                &pending, from: 0, only: task == .handoff ? task : .hedge, &reads, &writes, over: &rpc,
+                &pending, from: 0, only: task == .handoff ? task : .hedge, &reads, &forwarding, over: &rpc,
                 at: now)
             if task == .expire || pending.fates.allSatisfy({ $0 == .hedged }) {
                 sent.remove(key)
@@ -420,7 +423,7 @@ struct RequestBatcher: ~Copyable {
                     at: pending.beganAt + max(configuration.readTimeout, configuration.writeTimeout))
             }
         }
-        dispatch(&reads, &writes, over: &rpc, at: now)
+        dispatch(&reads, &forwarding, over: &rpc, at: now)
     }
 
     // MARK: Giving requests up
@@ -478,7 +481,7 @@ struct RequestBatcher: ~Copyable {
 
     private mutating func fail(
         _ pending: inout Pending, from start: Int, wasSent: Bool, _ reads: inout ReadCoordinator,
-        _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
+        _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC, at now: Moment
     ) {
         if !wasSent, pending.fates.isEmpty {
             pending.fates = Array(repeating: .batched, count: pending.batch.items.count)
@@ -486,20 +489,20 @@ struct RequestBatcher: ~Copyable {
         for index in start..<pending.batch.items.count
         where !wasSent && pending.fates[index] == .batched && pending.batch.items[index].request.isFollower {
             pending.fates[index] = .accompanying
-            begin(index, of: pending, &reads, &writes, over: &rpc, at: now)
+            begin(index, of: pending, &reads, &forwarding, over: &rpc, at: now)
         }
-        release(&pending, from: start, only: nil, &reads, &writes, over: &rpc, at: now)
+        release(&pending, from: start, only: nil, &reads, &forwarding, over: &rpc, at: now)
         for case .adopted(let request) in pending.fates[start...] {
-            if case .write(let question) = rpc.take(request)?.purpose {
-                writes.fail(question, wasSent: wasSent, over: &rpc, at: now)
+            if case .forwarding(let question) = rpc.take(request)?.purpose {
+                forwarding.fail(question, wasSent: wasSent, over: &rpc, at: now)
             }
         }
     }
 
-    /// Hedges the reads that any owner may answer and gives the rest to the ``WriteCoordinator``, or does `only` one of the two.
+    /// Hedges the reads that any owner may answer and gives the rest to the ``ForwardingCoordinator``, or does `only` one of the two.
     private mutating func release(
         _ pending: inout Pending, from start: Int, only task: Task?, _ reads: inout ReadCoordinator,
-        _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
+        _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC, at now: Moment
     ) {
         let items = pending.batch.items
         if pending.fates.isEmpty { pending.fates = Array(repeating: .batched, count: items.count) }
@@ -508,16 +511,17 @@ struct RequestBatcher: ~Copyable {
             guard task == nil || (task == .hedge) == isHedged else { continue }
             if isHedged {
                 pending.fates[index] = .hedged
-                begin(index, of: pending, isHedge: true, &reads, &writes, over: &rpc, at: now)
+                begin(index, of: pending, isHedge: true, &reads, &forwarding, over: &rpc, at: now)
             } else {
-                handoff(index, of: &pending, &writes, over: &rpc, at: now)
+                handoff(index, of: &pending, &forwarding, over: &rpc, at: now)
             }
         }
     }
 
-    /// Gives a request to the ``WriteCoordinator``, together with the followers that are still in the batch.
+    /// Gives a request to the ``ForwardingCoordinator``, together with the followers that are still in the batch.
     private mutating func handoff(
-        _ index: Int, of pending: inout Pending, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        _ index: Int, of pending: inout Pending, _ forwarding: inout ForwardingCoordinator,
+        over rpc: inout PeerRPC,
         at now: Moment
     ) {
         let forwarded: ForwardedRequest
@@ -532,7 +536,7 @@ struct RequestBatcher: ~Copyable {
             count -= 1
         }
         pending.fates[index] = .adopted(
-            writes.adopt(
+            forwarding.adopt(
                 forwarded, sentTo: pending.node, in: pending.ownership, pending.attempt, over: &rpc, at: now))
     }
 
@@ -540,7 +544,7 @@ struct RequestBatcher: ~Copyable {
     private mutating func begin(
         _ index: Int, of pending: borrowing Pending, isHedge: Bool = false,
         _ reads: inout ReadCoordinator,
-        _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
+        _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC, at now: Moment
     ) {
         count -= 1
         guard !pending.batch.items[index].request.isFollower else {
@@ -549,7 +553,7 @@ struct RequestBatcher: ~Copyable {
         let single = pending.batch.single(at: index, since: pending.beganAt)
         do throws(OperationFailure) {
             try single.begin(
-                avoiding: isHedge ? pending.address : nil, at: replica, configuration, &reads, &writes,
+                avoiding: isHedge ? pending.address : nil, at: replica, configuration, &reads, &forwarding,
                 over: &rpc, at: now
             )
         } catch {

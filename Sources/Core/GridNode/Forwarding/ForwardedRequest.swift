@@ -221,7 +221,7 @@ enum ForwardedAnswer: Hashable, Sendable {
     }
 }
 
-/// What happens next to a forwarded request; the components of a ``WriteCoordinator`` return it to pass the request on.
+/// What happens next to a forwarded request; the components of a ``ForwardingCoordinator`` return it to pass the request on.
 enum ForwardingStep: Sendable {
     /// Find the member that executes the request; `rival` is a member that has just claimed to be the primary.
     case route(ForwardedRequest, rival: NodeID? = nil)

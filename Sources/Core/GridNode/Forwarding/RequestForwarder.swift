@@ -284,7 +284,7 @@ struct RequestForwarder: ~Copyable {
     ) -> PeerRequest.Key {
         forwarded.history.target = ownership.table.members[Int(node)].id
         let key = attempts.insert(.abandoned(PeerRequest.Key(rawValue: 0), answer: nil))
-        let request = rpc.reserve(.write(.forwarded(key)), at: now)
+        let request = rpc.reserve(.forwarding(.forwarded(key)), at: now)
         attempts[key] = .sent(
             Sent(
                 forwarded: forwarded, ownership: ownership, node: node, request: request, dispatch: dispatch))
@@ -555,7 +555,7 @@ struct RequestForwarder: ~Copyable {
             operation: forwarded.operation, concern: forwarded.concern, options: options, timeout: timeout)
         let key = attempts.insert(.abandoned(PeerRequest.Key(rawValue: 0), answer: nil))
         let request = rpc.ask(
-            address, kind: DataKind.forwardedRequest, purpose: .write(.forwarded(key)),
+            address, kind: DataKind.forwardedRequest, purpose: .forwarding(.forwarded(key)),
             tracedBy: forwarded.trace, at: now
         ) { $0.write(message) }
         guard let request else {

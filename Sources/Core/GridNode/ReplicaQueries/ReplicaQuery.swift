@@ -634,7 +634,7 @@ extension ReplicaQuery.Poll {
                 position, rpc in
                 rpc.ask(
                     address, kind: DataKind.sharedPoll,
-                    purpose: .write(.screening(key, node: node, position: position)), at: now
+                    purpose: .forwarding(.screening(key, node: node, position: position)), at: now
                 ) {
                     questions[position].write(into: &$0) { index, writer in
                         let key = queryRequests[index].key
@@ -647,7 +647,7 @@ extension ReplicaQuery.Poll {
             index, rpc in
             rpc.ask(
                 address, kind: DataKind.replicaQuery,
-                purpose: .write(.queryRequest(key, node: node, index: index)), tracedBy: forwarded.trace,
+                purpose: .forwarding(.queryRequest(key, node: node, index: index)), tracedBy: forwarded.trace,
                 at: now
             ) { $0.write(queryRequests[index]) }
         }

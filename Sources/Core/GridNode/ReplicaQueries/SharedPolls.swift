@@ -101,28 +101,30 @@ struct SharedPolls: ~Copyable {
     /// Begins the polls for the users' requests that ``take(_:key:operand:named:at:into:)`` has collected.
     @inline(__always)
     mutating func dispatch(
-        _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator,
+        _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator,
+        _ forwarding: inout ForwardingCoordinator,
         over rpc: inout PeerRPC, at now: Moment
     ) {
         guard !open.isEmpty else { return }
         for (batch, start) in exchange(&open, with: []) {
-            begin(batch, for: .users(since: start), &server, &reads, &writes, over: &rpc, at: now)
+            begin(batch, for: .users(since: start), &server, &reads, &forwarding, over: &rpc, at: now)
         }
     }
 
     /// Begins the poll for the batch of a peer that `server` has just left unfinished.
     mutating func begin(
-        _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator,
+        _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator,
+        _ forwarding: inout ForwardingCoordinator,
         over rpc: inout PeerRPC, at now: Moment
     ) {
         guard let (unfinished, batch) = server.takeUnfinished() else { return }
         count += batch.items.count
-        begin(batch, for: .peer(unfinished), &server, &reads, &writes, over: &rpc, at: now)
+        begin(batch, for: .peer(unfinished), &server, &reads, &forwarding, over: &rpc, at: now)
     }
 
     private mutating func begin(
         _ batch: RequestBatch, for origin: Origin, _ server: inout RequestBatchServer,
-        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        _ reads: inout ReadCoordinator, _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) {
         let ownership = replica.ownership
@@ -144,7 +146,9 @@ struct SharedPolls: ~Copyable {
             if ownership.ordering !== ownership.table { poll.doubtful = .max }
             return !poll.questions.isEmpty
         }
-        guard isAsking == true else { return conclude(key, &server, &reads, &writes, over: &rpc, at: now) }
+        guard isAsking == true else {
+            return conclude(key, &server, &reads, &forwarding, over: &rpc, at: now)
+        }
         timetable.add(key, at: now.instant + configuration.probeDelay)
     }
 
@@ -181,7 +185,7 @@ struct SharedPolls: ~Copyable {
     /// Takes an owner's answer.
     mutating func receive(
         _ holdings: Span<UInt8>, from node: UInt16, for key: Key, _ server: inout RequestBatchServer,
-        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        _ reads: inout ReadCoordinator, _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) {
         let isOver = polls.update(key) { poll in
@@ -191,11 +195,12 @@ struct SharedPolls: ~Copyable {
             poll.doubt(poll.questions.remove(at: position).question.held(accordingTo: holdings))
             return poll.questions.isEmpty
         }
-        if isOver == true { conclude(key, &server, &reads, &writes, over: &rpc, at: now) }
+        if isOver == true { conclude(key, &server, &reads, &forwarding, over: &rpc, at: now) }
     }
 
     mutating func reachedDeadline(
-        _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator,
+        _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator,
+        _ forwarding: inout ForwardingCoordinator,
         over rpc: inout PeerRPC, at now: Moment
     ) {
         while let key = timetable.takeDue(at: now.instant) {
@@ -208,14 +213,14 @@ struct SharedPolls: ~Copyable {
                 timetable.add(key, at: poll.endsAt)
                 continue
             }
-            conclude(key, &server, &reads, &writes, over: &rpc, at: now)
+            conclude(key, &server, &reads, &forwarding, over: &rpc, at: now)
         }
-        dispatch(&server, &reads, &writes, over: &rpc, at: now)
+        dispatch(&server, &reads, &forwarding, over: &rpc, at: now)
     }
 
     private mutating func conclude(
         _ key: Key, _ server: inout RequestBatchServer, _ reads: inout ReadCoordinator,
-        _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
+        _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC, at now: Moment
     ) {
         guard var poll = polls.remove(key) else { return }
         timetable.skip { [polls] in !polls.contains($0) }
@@ -240,7 +245,7 @@ struct SharedPolls: ~Copyable {
         case .users(let start):
             for index in batch.items.indices {
                 finish(
-                    index, of: batch, since: start, recoveryIfAbsent(index), &reads, &writes, over: &rpc,
+                    index, of: batch, since: start, recoveryIfAbsent(index), &reads, &forwarding, over: &rpc,
                     at: now)
             }
             replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
@@ -251,7 +256,7 @@ struct SharedPolls: ~Copyable {
     /// Answers the request of a user, or begins it on its own.
     private func finish(
         _ index: Int, of batch: RequestBatch, since start: Instant, _ recovery: ExecutionGuard.Recovery?,
-        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        _ reads: inout ReadCoordinator, _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) {
         let (item, keys, fields) = (batch.items[index], batch.keys, batch.fields)
@@ -266,7 +271,7 @@ struct SharedPolls: ~Copyable {
                 return rpc.complete(item.id, with: answer)
             }
             try batch.single(at: index, since: start).begin(
-                at: replica, configuration, &reads, &writes, over: &rpc, at: now)
+                at: replica, configuration, &reads, &forwarding, over: &rpc, at: now)
         } catch {
             rpc.complete(item.id, with: .failed(error))
         }

@@ -174,7 +174,7 @@ struct WriteConfirmer: ~Copyable {
             now.instant + min(configuration.failoverTimeout, forwarded.endsAt.elapsed(since: now.instant) / 2)
         for holder in Self.copyHolders(toRecallFor: forwarded.concern, at: replica, now: now.instant) {
             let request = rpc.ask(
-                holder.address, kind: DataKind.recall, purpose: .write(.recall(key)), at: now
+                holder.address, kind: DataKind.recall, purpose: .forwarding(.recall(key)), at: now
             ) {
                 for part in parts { $0.write(NearCache.hash(of: part.key.span)) }
             }
@@ -200,7 +200,8 @@ struct WriteConfirmer: ~Copyable {
             let request = form.flatMap { form in
                 rpc.ask(
                     ownership.addresses[Int(node)], kind: DataKind.replicate,
-                    purpose: .write(.confirmation(key, node: node, index: index)), tracedBy: trace, at: now
+                    purpose: .forwarding(.confirmation(key, node: node, index: index)), tracedBy: trace,
+                    at: now
                 ) {
                     $0.write(ownership.table.fingerprint)
                     $0.write(marks: [])

@@ -37,11 +37,11 @@ struct SingleRequest {
     /// Begins the request with the time that it has left; `avoided` is a member that a read has already waited for.
     func begin(
         avoiding avoided: NodeAddress? = nil, at replica: Replica, _ configuration: DataPlaneConfiguration,
-        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        _ reads: inout ReadCoordinator, _ forwarding: inout ForwardingCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) throws(OperationFailure) {
         guard case .read(.owners(let level), let part) = action else {
-            return try writes.begin(forwarded(configuration), over: &rpc, at: now)
+            return try forwarding.begin(forwarded(configuration), over: &rpc, at: now)
         }
         var query = ReadCoordinator.Query(
             id: id, key: key, level: level, part: part, floor: options.floor,

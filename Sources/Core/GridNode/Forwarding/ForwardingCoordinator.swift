@@ -8,7 +8,7 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// Gives the changes of each key one order, by having the primary of its slot execute them.
+/// Has the primary of a slot execute the changes and reads that travel outside of a batch, which gives each key one order.
 ///
 ///     user or peer ──► RequestForwarder ──► another member
 ///                           │ this node executes
@@ -18,7 +18,7 @@ import GridWire
 ///                           ├──► WriteConfirmer, for `quorum` and `all`
 ///                           ▼
 ///                      back-pressure ──► answer
-struct WriteCoordinator: ~Copyable {
+struct ForwardingCoordinator: ~Copyable {
     /// What a request to a peer was for.
     enum Question: Sendable {
         case forwarded(RequestForwarder.Key)
@@ -215,7 +215,7 @@ struct WriteCoordinator: ~Copyable {
         over rpc: inout PeerRPC,
         at now: Moment
     ) {
-        guard case .write(.forwarded(let key)) = rpc.take(request)?.purpose else { return }
+        guard case .forwarding(.forwarded(let key)) = rpc.take(request)?.purpose else { return }
         proceed(
             forwarder.receive(answer, isMerged: isMerged, clock: clock, for: key, over: &rpc, at: now),
             over: &rpc, at: now)
@@ -223,7 +223,7 @@ struct WriteCoordinator: ~Copyable {
 
     /// Drops an adopted request, unless it has been sent elsewhere or answered meanwhile; returns whether it did.
     mutating func withdraw(_ request: PeerRequest.Key, over rpc: inout PeerRPC) -> Bool {
-        guard case .write(.forwarded(let key)) = rpc[request]?.purpose, forwarder.withdraw(key) else {
+        guard case .forwarding(.forwarded(let key)) = rpc[request]?.purpose, forwarder.withdraw(key) else {
             return false
         }
         rpc.take(request)
