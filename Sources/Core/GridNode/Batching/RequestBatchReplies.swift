@@ -100,13 +100,12 @@ struct RequestBatchReplies {
             else { break }
             let (isRead, mayRemove) = item.request.action.effects
             if !isRead {
-                let isByKey = adoption.replica.recentWrites.isByKey
-                if _slowPath(isByKey) {
+                if _slowPath(adoption.replica.recentWrites.isByKey) {
                     adoption.note(
                         try version(of: answer, followedBy: reader), for: item.request.fingerprint, at: wall)
                 }
                 adoption.replica.recentWrites.noteWrite(
-                    in: slot, isCovered: isByKey, mayRemove: mayRemove, at: wall)
+                    in: slot, isHeldHere: false, mayRemove: mayRemove, at: wall)
             }
             adoption.replica.nearCache.removeCopy(ofKey: key)
             let isOwner = adoption.merges(slot)

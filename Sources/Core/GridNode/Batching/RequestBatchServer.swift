@@ -314,8 +314,9 @@ struct RequestBatchServer: ~Copyable {
             }
             let byteCount = metadata.readerByteCount(storedByteCount: stored.count)
             if _slowPath(byteCount > (isLate ? 0 : RequestPostponement.smallByteCount)) {
-                guard !isLate, start + savedByteCount + byteCount <= Self.maximumByteCount,
-                    !RequestPostponement.isTooLarge(byteCount: byteCount, on: link, of: rpc.links)
+                guard start + savedByteCount + byteCount <= Self.maximumByteCount,
+                    !RequestPostponement.withholds(
+                        byteCount: byteCount, isLate: isLate, on: link, of: rpc.links)
                 else { return withheldByteCount = byteCount }
                 savedByteCount += byteCount - stored.count
             }
@@ -356,7 +357,7 @@ struct RequestBatchServer: ~Copyable {
     ) -> Bool {
         let valueByteCount =
             key.isEmpty ? 0 : AnswerEstimate(replica: replica, wall: wall).stringByteCount(ofKey: key)
-        guard !RequestPostponement.isTooLarge(byteCount: valueByteCount, on: link, of: links) else {
+        guard !RequestPostponement.withholds(byteCount: valueByteCount, on: link, of: links) else {
             return postpone(byteCount: valueByteCount)
         }
         return
@@ -381,7 +382,7 @@ struct RequestBatchServer: ~Copyable {
         _ answer: CacheAnswer, on link: LinkID, of links: borrowing LinkTable
     ) -> Bool {
         let byteCount = answer.valueByteCount
-        guard _slowPath(RequestPostponement.isTooLarge(byteCount: byteCount, on: link, of: links)) else {
+        guard _slowPath(RequestPostponement.withholds(byteCount: byteCount, on: link, of: links)) else {
             return false
         }
         decidedByteCount = byteCount

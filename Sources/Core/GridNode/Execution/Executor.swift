@@ -250,7 +250,7 @@ package struct Executor: Sendable {
         if !isOrdered { replica.recentWrites.noteUnordered(in: slot, at: wall) }
         // The slot may just have moved to another member; reads then have to go to its primary.
         replica.recentWrites.noteWrite(
-            in: slot, isCovered: replica.owns(slot) || replica.recentWrites.isByKey, mayRemove: mayRemove,
+            in: slot, isHeldHere: replica.owns(slot), mayRemove: mayRemove,
             at: wall)
     }
 

@@ -425,25 +425,9 @@ struct ForwardingCoordinator: ~Copyable {
                 }
                 return rpc.postpone(id, as: forwarded.size.postponed(byteCount: byteCount))
             }
-            var told = AnswerAdoption(replica: replica).adopt(
+            let told = AnswerAdoption(replica: replica).adopt(
                 answer, of: forwarded, isDecidedHere: isDecidedHere, at: now.wall)
-            if case .failed(let failure) = told, forwarded.operation.isPlainRead,
-                now.instant < forwarded.endsAt
-            {
-                // A primary that reports a timeout has waited for a member that may hold a newer value than all owners.
-                if case .timedOut = failure {} else { told = nil }
-            }
-            if forwarded.operation.isPlainRead, case .read(let form, _, _, _) = answer,
-                now.instant < forwarded.endsAt,
-                let written = replica.recentWrites.exactVersion(
-                    ofKey: forwarded.operation.key.span, at: replica, now.wall),
-                form?.metadata.version ?? .least < written,
-                // If the primary lacks a version that it assigned itself, it has evicted the entry, and its answer stands.
-                written.origin != replica.ownership.primaryOrigin(of: forwarded.slot)
-            {
-                told = nil
-            }
-            guard let told else {
+            guard let told, !DegradedRead.follows(answer, to: forwarded, at: replica, now) else {
                 if case .read = forwarded.operation {
                     return degradedReads.append(DegradedRead(forwarded, after: answer))
                 }

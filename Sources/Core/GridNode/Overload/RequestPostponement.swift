@@ -38,9 +38,15 @@ struct RequestPostponement {
         return now.instant.nanoseconds &+ (maximumAgeInMilliseconds &- age &+ 1) &* 1_000_000
     }
 
-    static func isTooLarge(byteCount: Int, on link: LinkID, of links: borrowing LinkTable) -> Bool {
-        byteCount > largeByteCount || byteCount > smallByteCount && isBackedUp(link, of: links)
+    /// Whether an answer with so many bytes of values is held back; a late request gets only one without values.
+    static func withholds(
+        byteCount: Int, isLate: Bool = false, on link: LinkID, of links: borrowing LinkTable
+    ) -> Bool {
+        isLate && byteCount > 0
+            || byteCount > smallByteCount && byteCount > limit(isBackedUp: isBackedUp(link, of: links))
     }
+
+    private static func limit(isBackedUp: Bool) -> Int { isBackedUp ? smallByteCount : largeByteCount }
 
     /// The size with which a forwarded request is postponed instead of being executed here; `nil` if it is not.
     ///
@@ -57,7 +63,7 @@ struct RequestPostponement {
         case .ifLarge:
             var isBackedUp = false
             if case .peer(let link, _) = forwarded.client { isBackedUp = Self.isBackedUp(link, of: links) }
-            var limit = isBackedUp ? smallByteCount : largeByteCount
+            var limit = limit(isBackedUp: isBackedUp)
             if forwarded.hasSeveralSlots, !forwarded.isForUser {
                 limit = min(limit, jointByteCount(at: replica))
             }

@@ -43,11 +43,22 @@ struct AnswerAdoption {
             && (!form.metadata.isLive(at: wall) || awaitsFences && replica.isFenced(form, ofKey: key))
     }
 
-    /// Stores the entry that an ordered read has found if this node owns the slot, so that later reads see nothing older.
+    /// Takes the entry that an ordered read has found at another member, so that later reads see nothing older.
     func keep(_ form: StoredForm, ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) {
-        if replica.owns(slot) {
-            _ = merge(form.metadata, form.bytes.span, forKey: key, in: slot, at: wall)
+        if replica.owns(slot) { _ = merge(form.metadata, form.bytes.span, forKey: key, in: slot, at: wall) }
+    }
+
+    /// Whether the primary's answer to a plain read lacks a write that another member has executed for this node.
+    ///
+    /// If the primary lacks a version that it assigned itself, it has evicted the entry, and its answer stands.
+    func missesOwnWrite(_ form: StoredForm?, ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime)
+        -> Bool
+    {
+        guard let written = replica.recentWrites.exactVersion(ofKey: key, at: replica, wall) else {
+            return false
         }
+        return form?.metadata.version ?? .least < written
+            && written.origin != replica.ownership.primaryOrigin(of: slot)
     }
 
     /// Notifies this node's blocked clients and watchers of a write that another member has executed.
@@ -75,8 +86,7 @@ struct AnswerAdoption {
         -> CacheAnswer?
     {
         let operation = forwarded.operation
-        let isByKey = replica.recentWrites.isByKey
-        if isByKey {
+        if replica.recentWrites.isByKey {
             note(answer, of: forwarded, at: wall)
         } else if forwarded.history.hasDetoured {
             noteStandIn(answer, of: forwarded, at: wall)
@@ -84,7 +94,7 @@ struct AnswerAdoption {
         let mayRemove = operation.mayRemove
         for slot in forwarded.slots {
             replica.recentWrites.noteWrite(
-                in: slot, isCovered: isByKey || operation.isPlainRead || isDecidedHere && replica.owns(slot),
+                in: slot, isHeldHere: operation.isPlainRead || isDecidedHere && replica.owns(slot),
                 mayRemove: mayRemove, at: wall)
         }
         if replica.nearCache.isEnabled, !operation.isPlainRead {

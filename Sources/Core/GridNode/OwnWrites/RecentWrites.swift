@@ -123,10 +123,9 @@ final class RecentWrites: Sendable {
 
     /// Records a user's write that has ended, and may have been applied.
     ///
-    /// Reads of the slot go to the primary from now on, unless the write `isCovered`: held in this node's
-    /// store, or recorded by key.
-    func noteWrite(in slot: KeySlot, isCovered: Bool, mayRemove: Bool, at wall: WallTime) {
-        if !isCovered { note(slot, at: wall) }
+    /// Reads of the slot go to the primary from now on, unless the write `isHeldHere`, or writes are recorded by key.
+    func noteWrite(in slot: KeySlot, isHeldHere: Bool, mayRemove: Bool, at wall: WallTime) {
+        if !isHeldHere, !isByKey { note(slot, at: wall) }
         if mayRemove { removals.wrappingAdd(1, ordering: .releasing) }
     }
 

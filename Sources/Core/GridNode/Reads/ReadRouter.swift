@@ -90,9 +90,7 @@ struct ReadRouter {
             switch postponability {
             case .never: false
             case .ifLarge:
-                $0 > 0
-                    && (isLate
-                        || RequestPostponement.isTooLarge(byteCount: $0, on: message.link, of: rpc.links))
+                RequestPostponement.withholds(byteCount: $0, isLate: isLate, on: message.link, of: rpc.links)
             case .ifCrowded: isCrowded
             }
         }
