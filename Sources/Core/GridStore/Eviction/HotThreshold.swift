@@ -10,7 +10,7 @@ import Synchronization
 /// Readers use it without the lock of the shard.
 struct HotThreshold: ~Copyable, Sendable {
     /// The entries that become hot by reads at this node take one in so many bytes of the limit.
-    private static var shareDivisor: Int { 64 }
+    private static var shareDivisor: Int { 512 }
     /// The level falls by one in a round, so it takes this many rounds to double the sample.
     private static var levelsPerHalving: Int { 4 }
     /// An entry that is read about 50 times in a round is hot in any case.
