@@ -16,6 +16,9 @@ let strict: [SwiftSetting] = [
 /// Every shipped target; tests use `strict`, because test macros expand to unmarked unsafe code.
 let memorySafe: [SwiftSetting] = strict + [.strictMemorySafety()]
 
+/// An optimised build tests optimised modules; optimising the tests too would only double its time.
+let forTests: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+
 /// Lifetime annotations for types that borrow spans.
 let lifetimes: SwiftSetting = .enableExperimentalFeature("Lifetimes")
 
@@ -31,7 +34,7 @@ func module(
 func tests(_ layer: String, _ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .testTarget(
         name: "\(name)Tests", dependencies: dependencies, path: "Tests/\(layer)/\(name)Tests",
-        swiftSettings: strict)
+        swiftSettings: forTests)
 }
 
 /// For what can be left out of a build together with the libraries that it needs; Homebrew's ngtcp2 lacks GnuTLS.
@@ -432,20 +435,20 @@ let testing: [Target] = [
             "GridTransport", "GridVersioning",
         ],
         path: "Tests/GridCacheTests", exclude: ["Fixtures"],
-        swiftSettings: strict),
+        swiftSettings: forTests),
     .testTarget(
         name: "GridCacheConfigurationTests", dependencies: ["GridCache", "GridCacheConfiguration"],
-        path: "Tests/GridCacheConfigurationTests", swiftSettings: strict),
+        path: "Tests/GridCacheConfigurationTests", swiftSettings: forTests),
     .testTarget(
         name: "GridCacheOperationsTests",
         dependencies: [
             "GridCache", "GridCacheOperations", "GridCacheTesting", "GridCollections", "GridHTTPClient",
         ],
-        path: "Tests/GridCacheOperationsTests", swiftSettings: strict),
+        path: "Tests/GridCacheOperationsTests", swiftSettings: forTests),
     .testTarget(
         name: "GridCacheTestingTests",
         dependencies: ["GridCache", "GridCacheTesting", "GridNode", "GridStore", "GridVersioning"],
-        path: "Tests/GridCacheTestingTests", swiftSettings: strict),
+        path: "Tests/GridCacheTestingTests", swiftSettings: forTests),
     .testTarget(
         name: "SimulationTests",
         dependencies: [
@@ -454,7 +457,7 @@ let testing: [Target] = [
             "GridSimulator", "GridSnapshot", "GridSnapshotFormat", "GridStore", "GridTraces",
             "GridVersioning", "GridYAML",
         ],
-        path: "Tests/SimulationTests", swiftSettings: strict),
+        path: "Tests/SimulationTests", swiftSettings: forTests),
     .testTarget(
         name: "IntegrationTests",
         dependencies: [
@@ -462,24 +465,21 @@ let testing: [Target] = [
             "gridsim",
         ],
         path: "Tests/IntegrationTests",
-        swiftSettings: strict),
-    .testTarget(name: "HouseRulesTests", path: "Tests/HouseRulesTests", swiftSettings: strict),
+        swiftSettings: forTests),
+    .testTarget(name: "HouseRulesTests", path: "Tests/HouseRulesTests", swiftSettings: forTests),
 ]
 
 let package = Package(
     name: "GridCache",
     // `InlineArray` and `Array.span` need it.
     platforms: [.macOS(.v26)],
+    // The programs are not listed, so that they stay out of an app's build plan; `--product gridcached` works nevertheless.
     products: [
         .library(name: "GridCache", targets: ["GridCache"]),
         .library(name: "GridCacheConfiguration", targets: ["GridCacheConfiguration"]),
         .library(name: "GridCacheOperations", targets: ["GridCacheOperations"]),
         .library(name: "GridCacheS3", targets: ["GridCacheS3"]),
         .library(name: "GridCacheTesting", targets: ["GridCacheTesting"]),
-        .executable(name: "gridcached", targets: ["gridcached"]),
-        .executable(name: "gridctl", targets: ["gridctl"]),
-        .executable(name: "gridsim", targets: ["gridsim"]),
-        .executable(name: "gridbench", targets: ["gridbench"]),
     ],
     traits: [
         .default(enabledTraits: ["QUIC"]),
