@@ -1,4 +1,4 @@
-"""The previous release of gridcached, which the current build is compared with. As a program, it builds that."""
+"""The previous release of gridcached, which the current build is compared with. It prints its folder."""
 
 import argparse
 import fcntl
@@ -43,4 +43,4 @@ def build_from_git(commit: str, sources: Path) -> None:
 
 
 if __name__ == "__main__":
-    build()
+    print(build())

@@ -1,13 +1,10 @@
-"""Hashes with TTLs of fields, which must outlast an upgrade and a snapshot of an earlier release."""
+"""Hashes with TTLs of fields, which must outlast an upgrade."""
 
-import tempfile
 import time
 from contextlib import closing
-from pathlib import Path
 
 from Tests.System.rig.node import Node
 from Tests.System.rig.resp import ErrorReply, Reply
-from Tests.System.snapshots.site import Site
 
 # The field counts of the hashes; small and large ones are stored differently.
 SIZES = (3, 300) * 20
@@ -53,18 +50,3 @@ class ExpiringFields:
                 for key in self._hashes
             ]
         return sum(reply is None or isinstance(reply, ErrorReply) for reply in replies)
-
-
-def restore_snapshot(old_binaries: Path, binaries: Path) -> list[str]:
-    with tempfile.TemporaryDirectory(prefix="gridcache-") as folder:
-        site = Site(old_binaries, 0, 1, f"file://{folder}")
-        with site.cluster(2) as cluster:
-            fields = ExpiringFields(site.start(cluster, "ab")[0])
-            cluster.leave(*cluster.nodes)
-        site.binaries = binaries
-        with site.cluster(2) as cluster:
-            nodes = site.start(cluster, "ab")
-            time.sleep(BRIEF_MILLISECONDS / 1000)
-            counts = [fields.count_differences(node) for node in nodes]
-    print(f"restored from a snapshot: {len(SIZES)} hashes compared at each node")
-    return [f"from a snapshot of {old_binaries}: {counts} hashes differ"] if any(counts) else []

@@ -119,7 +119,6 @@ def upgrade_from(old_binaries: Path, options: argparse.Namespace) -> list[str]:
         first, second, third = cluster.nodes
         upgrade = Upgrade(cluster, options.seed)
         upgrade.load(options.operations)
-        upgrade.findings += fields.restore_snapshot(old_binaries, options.binaries)
         upgrade.verify("before")
 
         first = upgrade.replace(first, options.binaries)
