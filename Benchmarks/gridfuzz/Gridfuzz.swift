@@ -50,7 +50,7 @@ enum Gridfuzz {
     extension Gridfuzz {
         static func main() {
             _ = openTarget()
-            print("gridfuzz was built without libFuzzer; .ci/full/60-fuzz builds it with it")
+            print("gridfuzz was built without libFuzzer; .ci/hunts/20-fuzz builds it with it")
             exit(2)
         }
     }

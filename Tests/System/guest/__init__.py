@@ -1,1 +1,1 @@
-"""The Debian package under a real systemd. `.ci/prerelease/15-systemd` runs this inside a guest."""
+"""The Debian package under a real systemd. `.ci/full/92-systemd` runs this inside a guest."""

@@ -1,6 +1,6 @@
 """Builds and runs an app that depends on GridCache by git URL: a release with QUIC, and a branch without.
 
-Usage: consumer.py CLONE FOLDER. The apps are created in FOLDER.
+Usage: consumer.py CLONE FOLDER with-quic|without-quic|plan. The last only plans the build of the release.
 """
 
 import contextlib
@@ -16,6 +16,7 @@ PLACEHOLDER = "file:///path/to/gridcache"
 REQUIREMENT = 'branch: "main"'
 RELEASE = 'from: "0.5.0"'
 WITHOUT_QUIC = ", traits: []"
+PROGRAMS = ("gridcached", "gridctl", "gridsim", "gridbench")
 TIMEOUT_IN_SECONDS = 550
 
 
@@ -38,12 +39,24 @@ def manifest(pages: list[Page]) -> str:
     return complete.code
 
 
-def run_app(page: Page, package: str, folder: Path, has_quic: bool) -> None:
-    """Runs the first example of `page` as the app of the manifest `package`."""
+def write_app(page: Page, package: str, folder: Path) -> None:
+    """Makes the first example of `page` the app of the manifest `package`."""
     sources = folder / "Sources/App"
     sources.mkdir(parents=True)
     (folder / "Package.swift").write_text(package)
     (sources / "main.swift").write_text(next(block.code for block in page.blocks if block.source))
+
+
+def check_plan(folder: Path) -> None:
+    plan = subprocess.check_output(["swift", "build", "--print-manifest-job-graph"], cwd=folder, text=True)
+    if "GridCache.build" not in plan:
+        raise PageError(f"the plan of the app in {folder} lacks the library")
+    if planned := [program for program in PROGRAMS if f"/{program}.build/" in plan]:
+        raise PageError(f"the plan of the app in {folder} has {', '.join(planned)}")
+
+
+def run_app(page: Page, folder: Path, has_quic: bool) -> None:
+    subprocess.run(["swift", "build", "--quiet"], cwd=folder, check=True)
     command = next(command for command in page.commands if command.text == CONSUMER)
     with contextlib.closing(Terminal(command, folder, TIMEOUT_IN_SECONDS)) as terminal:
         terminal.finish()
@@ -54,12 +67,15 @@ def run_app(page: Page, package: str, folder: Path, has_quic: bool) -> None:
 
 
 def main() -> None:
-    clone, folder = Path(sys.argv[1]).resolve(), Path(sys.argv[2])
+    clone, variant = Path(sys.argv[1]).resolve(), sys.argv[3]
+    folder, has_quic = Path(sys.argv[2], variant), variant != "without-quic"
     page = Page.read(GETTING_STARTED)
     package = manifest([Page.read(README), page]).replace(PLACEHOLDER, clone.as_uri())
     release = package.replace(REQUIREMENT, RELEASE).replace(WITHOUT_QUIC, "")
-    run_app(page, release, folder / "with-quic", has_quic=True)
-    run_app(page, package, folder / "without-quic", has_quic=False)
+    write_app(page, release if has_quic else package, folder)
+    check_plan(folder)
+    if variant != "plan":
+        run_app(page, folder, has_quic)
 
 
 if __name__ == "__main__":

@@ -15,8 +15,8 @@ CONSUMER = "swift run App"
 
 RUN_BY_SCRIPT = {
     ".ci/test": ".ci/run",
-    ".ci/package": ".ci/prerelease/10-install",
-    "apt-get install ./.build/debian/gridcache_*.deb": ".ci/prerelease/10-install",
+    ".ci/package": ".ci/full/91-install",
+    "apt-get install ./.build/debian/gridcache_*.deb": ".ci/full/91-install",
 }
 """Commands that walkthrough.py cannot run, and the script that runs each of them verbatim."""
 

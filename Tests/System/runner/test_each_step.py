@@ -12,7 +12,6 @@ class EachStepTests(unittest.TestCase):
     def setUp(self) -> None:
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="gridcache-")))
         (self.root / ".ci/steps").mkdir(parents=True)
-        (self.root / "Sources").mkdir()
         shutil.copy(".ci/each-step", self.root / ".ci")
 
     def add(self, name: str, *lines: str) -> None:
@@ -26,57 +25,11 @@ class EachStepTests(unittest.TestCase):
         )
         return run.returncode, re.findall(r"^\.ci/\S+ +(\D+?) +\d+ s ", run.stdout, re.MULTILINE)
 
-    def test_a_run_goes_on_after_a_failure_and_repeats_only_that(self) -> None:
+    def test_a_run_goes_on_after_a_failure(self) -> None:
         self.add("10-bad", "exit 3")
         self.add("20-good")
 
         self.assertEqual(self.results(), (1, ["failed", "passed"]))
-        self.assertEqual(self.results(), (1, ["failed", "passed before"]))
-
-    def test_a_step_is_repeated_when_its_inputs_change(self) -> None:
-        self.add("10-narrow", "# inputs: Sources")
-        self.add("20-wide")
-        self.results()
-
-        (self.root / "README.md").write_text("text")
-        self.assertEqual(self.results(), (0, ["passed before", "passed"]))
-        (self.root / "Sources/code").write_text("text")
-        self.assertEqual(self.results(), (0, ["passed", "passed"]))
-
-    def test_a_step_reads_the_scripts_that_it_uses_through_others(self) -> None:
-        topics = self.root / "Tests/System"
-        for name in ("faults", "rig", "zones"):
-            (topics / name).mkdir(parents=True)
-        (topics / "faults/cases.py").write_text("import Tests.System.rig.node")
-        (self.root / ".ci/flags.sh").write_text("true Tests.System.faults")
-        self.add("10-faults", "# inputs: Tests", "# Unlike Tests/System/zones.", ". .ci/flags.sh")
-        self.results()
-
-        (topics / "zones/cases.py").write_text("text")
-        self.assertEqual(self.results(), (0, ["passed before"]))
-        (topics / "rig/node.py").write_text("text")
-        self.assertEqual(self.results(), (0, ["passed"]))
-
-    def test_a_step_reads_the_scripts_that_it_calls_by_a_relative_path(self) -> None:
-        scripts = self.root / ".ci"
-        (scripts / "node").write_text('sh "$(dirname "$0")/program"')
-        (scripts / "program").write_text("cd .ci && sh ./innermost")
-        for name in ("innermost", "unused"):
-            (scripts / name).write_text("true")
-        self.add("10-node", "# inputs: Sources", 'here=$(dirname "$0")', 'sh "$here"/../node')
-        self.results()
-
-        (scripts / "unused").write_text("true again")
-        self.assertEqual(self.results(), (0, ["passed before"]))
-        (scripts / "innermost").write_text("true again")
-        self.assertEqual(self.results(), (0, ["passed"]))
-
-    def test_a_pass_is_not_kept_if_the_inputs_changed_meanwhile(self) -> None:
-        self.add("10-slow", "echo text >Sources/code")
-        self.results()
-        (self.root / "Sources/code").unlink()
-
-        self.assertEqual(self.results(), (0, ["passed"]))
 
     def test_a_step_that_was_stopped_has_not_passed(self) -> None:
         runner = "$(cut -d ' ' -f 4 /proc/$PPID/stat)"
