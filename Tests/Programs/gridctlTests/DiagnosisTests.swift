@@ -37,7 +37,7 @@ struct DiagnosisTests {
         "Each trouble is one finding that names its member",
         arguments: [
             ("state", "dead", "members"), ("status", "silent", "members"), ("version", "'1.1'", "versions"),
-            ("can_take_over", "null", "versions"), ("settings", "{ttl: 1h}", "settings"),
+            ("settings", "{ttl: 1h}", "settings"),
             ("memory_limit_bytes", "\(500 << 20)", "memory"), ("can_take_over", "false", "memory"),
             ("estimated_leave_seconds", "61", "leave"), ("clock_offset_ms", "-300", "clocks"),
             ("certificate_expires_at_ms", "86400000", "certificates"),

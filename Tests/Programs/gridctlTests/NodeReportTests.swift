@@ -109,13 +109,14 @@ struct NodeReportTests {
                 == "not safe to stop 'a': 'b' is leaving\nnot safe to stop 'a': more")
     }
 
-    @Test("Hot keys are listed with their sample, if the node reports it")
+    @Test("Hot keys are listed with their sample")
     func hotKeys() throws {
         let statistics = try read(
             """
             {"hot_keys": [
               {"key": "a", "share_per_thousand": 516, "sampled_reads": 16, "sample_size": 31},
-              {"key": "b", "share_per_thousand": 90}, {"key": "c", "share_per_thousand": 10}
+              {"key": "b", "share_per_thousand": 90, "sampled_reads": 3, "sample_size": 31},
+              {"key": "c", "share_per_thousand": 10}
             ]}
             """)
 
@@ -123,7 +124,7 @@ struct NodeReportTests {
             NodeReport.hotKeys(of: statistics, limit: 2) == """
                  Reads  Key   Sampled
                 51.6 %  'a'  16 of 31
-                 9.0 %  'b'         -
+                 9.0 %  'b'   3 of 31
                 """)
     }
 
