@@ -52,7 +52,9 @@ class Release:
 
     def upgrade(self, values: Values, *flags: str) -> str:
         notes = helm(self._site, values, "upgrade", *flags, NAME)
-        require(self.api.secret_files(NAME) == self.secret, "the upgrade has changed the secrets")
+        former, self.secret = self.secret, self.api.secret_files(NAME)
+        # A newer chart may add secrets.
+        require(former.items() <= self.secret.items(), "the upgrade has changed the secrets")
         return notes
 
     def status(self) -> dict[str, object]:
