@@ -76,11 +76,12 @@ extension ShardedStore {
     @discardableResult
     func operate(
         _ operation: CollectionOperation, _ key: [UInt8], _ version: Version? = nil, expiry: WallTime? = nil,
-        at now: WallTime = start
+        countsAsRead: Bool = false, at now: WallTime = start
     ) throws(StoreError) -> CollectionResult {
         let operand = operation.bytes
         let report = try CollectionEntries(of: self).operate(
-            forKey: key.span, fingerprint(of: key.span), at: now, operand: operand.span, countsAsRead: false
+            forKey: key.span, fingerprint(of: key.span), at: now, operand: operand.span,
+            countsAsRead: countsAsRead
         ) { head, held, isLive in
             let live = isLive ? held : nil
             if let live, live.collectionKind != head?.kind, head?.code != .replace { return nil }

@@ -317,7 +317,7 @@ struct LargeCollectionTests {
         for number in 0..<12_000 {
             try primary.put(noise(byteCount: 1_500, seed: 1), bytes("\(number)"), version(2))
             _ = primary.get(bytes("\(number)"))
-            if isUsed { try primary.operate(CollectionOperation(.count, of: .list), key) }
+            if isUsed { try primary.operate(CollectionOperation(.count, of: .list), key, countsAsRead: true) }
         }
 
         #expect((primary.metadata(key) != nil) == isUsed)

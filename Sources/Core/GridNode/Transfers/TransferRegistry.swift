@@ -18,7 +18,7 @@ final class TransferRegistry: Sendable {
         fileprivate(set) var isClaimed = false
     }
 
-    /// How a transfer has ended. The store does not show that when it keeps a newer copy, or none.
+    /// How a transfer has ended, which the store does not show when it keeps a newer copy, or none.
     enum Outcome: Equatable {
         case merged
         case refused(at: WallTime)

@@ -440,7 +440,7 @@ struct Evictor {
     /// Whether a live value that is due for eviction is skipped, because it is hot or may be a lock or a counter.
     private mutating func isReprieved(_ entry: Entry, _ table: borrowing EntryTable) -> Bool {
         // The count of a used entry is one of reads or is outdated; any count above zero earns a reprieve.
-        if entry.marks.contains(.used) { entry.setReprieveCount(table.isHotReplica(entry) ? 1 : 0) }
+        if entry.marks.contains(.used) { entry.setReprieveCount(table.outlastsHand(entry) ? 1 : 0) }
         guard reprieveCount < Self.maximumReprieveCount,
             reprieves.grant(to: entry, limitInBytes: table.budget.reachableLimitInBytes)
         else { return false }

@@ -8,8 +8,6 @@ import GridCollections
 /// A counter is recognised by its value, and a lock by ``EntryMetadata/isClaimed``. Locks in collections lack that
 /// flag. So any small entry qualifies whose *shape* (size or kind, and whether it expires) is rare among eviction candidates. A scan of small
 /// values has a common shape, and gets no reprieves.
-///
-/// A ``GrowableEntry`` gets them too. It is far more costly to rebuild than the entries that it would otherwise tie with.
 struct Reprieves {
     /// The largest entry that is taken for a lock.
     static var maximumLockByteCount: Int { 1_024 }
@@ -31,7 +29,7 @@ struct Reprieves {
     }
 
     private mutating func isDue(to entry: Entry, limitInBytes: Int) -> Bool {
-        if entry.marks.contains(.claimed) || entry.isCounter || entry.isGrowable { return true }
+        if entry.marks.contains(.claimed) || entry.isCounter { return true }
         let granules = SizeClasses.granules(forByteCount: entry.byteCount)
         let limit = SizeClasses.granules(
             forByteCount: min(limitInBytes, StoreConfiguration.maximumShardByteCount))

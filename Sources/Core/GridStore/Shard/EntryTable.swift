@@ -210,12 +210,16 @@ struct EntryTable: ~Copyable {
         sums.probationByteCount -= arena.placeByteCount(of: reference)
     }
 
-    /// Whether the entry is hot, and is kept for longer because other owners may be serving its reads.
-    func isHotReplica(_ entry: Entry) -> Bool { entry.marks.contains(.hot) && shared.hotReports.isWanted }
+    /// Whether the entry is hot, and is kept for longer: other owners may be serving its reads, or it is a large collection.
+    ///
+    /// When all entries are in use, the hand clears their bits and evicts the first, which must not be the most costly one.
+    func outlastsHand(_ entry: Entry) -> Bool {
+        entry.marks.contains(.hot) && (shared.hotReports.isWanted || entry.isGrowable)
+    }
 
-    /// Clears the reference bit of an entry; a hot replica keeps a reprieve.
+    /// Clears the reference bit of an entry; one that ``outlastsHand(_:)`` keeps a reprieve.
     func forgetUse(of entry: Entry) {
-        let isHot = isHotReplica(entry)
+        let isHot = outlastsHand(entry)
         entry.forgetUse()
         if isHot { entry.setReprieveCount(Entry.coolingCount) }
     }
