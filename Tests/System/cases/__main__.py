@@ -210,7 +210,7 @@ CASES = {
     )
 }
 # These limit a latency, which other work on the machine would raise.
-LATENCY_CASES = ("many-fields-expire",)
+LATENCY_CASES = ("many-fields-expire", "leaderboard")
 
 
 def parse_options() -> argparse.Namespace:
