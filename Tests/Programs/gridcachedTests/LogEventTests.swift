@@ -100,7 +100,20 @@ struct LogEventTests {
 
         let text = event?.text(at: time) ?? ""
         #expect(text.contains("reason=unsupported_version address=10.0.0.1:7946 cluster=blue"))
-        #expect(text.contains(" protocol=1.1 peer_protocol=2.7 "))
+        #expect(text.contains(" protocol=1.2 peer_protocol=2.7 "))
+    }
+
+    @Test("A peer of an earlier release is logged with the way to upgrade, whichever side has connected")
+    func earlierRelease() throws {
+        let address = try #require(NodeAddress(host: "10.0.0.1", port: 7946))
+        let report = LinkReport(
+            .refusedPeer(.unsupportedVersion), address: address, cluster: try #require(ClusterName("blue")))
+        let stranger = RefusedStranger(
+            refusal: .unsupportedVersion, claimedIdentity: nil, remoteAddress: address)
+
+        for event in [LogEvent(.troubled(report)), LogEvent(.refused(stranger))] {
+            #expect(event?.text(at: time).contains("to 0.5.0 first, or save a snapshot") == true)
+        }
     }
 
     @Test("A stranger with other settings is logged with both values of what differs, and what to do")
