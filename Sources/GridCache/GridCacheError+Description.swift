@@ -65,8 +65,6 @@ extension GridCacheError: CustomStringConvertible {
             "two tasks iterate over one feed of changes; call changes() once for each task"
         case .snapshotFailed(let reason):
             "no snapshot was saved: \(reason)"
-        case .needsUpgrade(let members):
-            "tags, namespaces and change feeds need a newer release; upgrade \(members.joined(separator: ", "))"
         }
     }
 

@@ -53,8 +53,6 @@ public enum GridCacheError: Error, Hashable, Sendable {
     case tooManyWatchers(maximum: Int)
     /// Another task is waiting for the next change of the same feed. No change was taken.
     case concurrentIteration
-    /// These members run a release without tags, leases and change feeds. Nothing changed.
-    case needsUpgrade(members: [String])
     /// No snapshot was saved; the text says why. Earlier ones are unharmed.
     case snapshotFailed(String)
     /// The key holds a hash, a set, a sorted set or a list, which only clients of the Redis protocol can read. Nothing changed.
@@ -97,7 +95,6 @@ public enum GridCacheError: Error, Hashable, Sendable {
         case .overloaded(let pending, let maximum): self = .overloaded(pending: pending, maximum: maximum)
         case .postponed: preconditionFailure("a postponed request begins again")
         case .notReady: self = .notReady
-        case .needsUpgrade(let members): self = .needsUpgrade(members: members.map(\.name))
         case .shuttingDown: self = .shutDown
         }
     }

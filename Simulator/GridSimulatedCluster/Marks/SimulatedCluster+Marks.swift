@@ -66,7 +66,6 @@ extension SimulatedCluster {
         case .outdated: marks.reach(.outdatedAnswered)
         case .stalenessUnproven: marks.reach(.stalenessUnproven)
         case .invalidKey, .valueTooLarge, .outOfMemory, .clockTooFarAhead, .shuttingDown, .notReady,
-            .needsUpgrade,
             .notAString, .postponed:
             break
         }

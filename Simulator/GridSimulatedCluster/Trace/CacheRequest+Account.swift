@@ -49,7 +49,6 @@ extension OperationFailure {
         case .overloaded: "overloaded"
         case .shuttingDown: "shutting down"
         case .notReady: "not ready"
-        case .needsUpgrade: "needs upgrade"
         case .notAString: "not a string"
         case .postponed: "postponed"
         }

@@ -49,8 +49,7 @@ struct ServiceChecker {
         case .stalenessUnproven, .outdated: true
         // A quorum counts only members that agree on the owners.
         case .timedOut, .ownersUnreachable: circumstances.isReshaping && call.demandsOwners
-        case .invalidKey, .valueTooLarge, .outOfMemory, .clockTooFarAhead, .needsUpgrade, .notAString,
-            .postponed:
+        case .invalidKey, .valueTooLarge, .outOfMemory, .clockTooFarAhead, .notAString, .postponed:
             false
         }
     }

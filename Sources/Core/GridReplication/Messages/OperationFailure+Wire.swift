@@ -16,7 +16,6 @@ private enum FailureTag {
     static let notReady: UInt8 = 8
     static let stalenessUnproven: UInt8 = 9
     static let outdated: UInt8 = 10
-    static let needsUpgrade: UInt8 = 11
     static let notAString: UInt8 = 40
 }
 
@@ -50,8 +49,6 @@ extension WireWriter {
             write(FailureTag.notAString)
         case .outdated:
             write(FailureTag.outdated)
-        case .needsUpgrade(let members):
-            write(tag: FailureTag.needsUpgrade, 0, 0, members)
         }
     }
 
@@ -83,7 +80,6 @@ extension WireReader {
         case FailureTag.ownersUnreachable:
             return .ownersUnreachable(answered: first, required: second, unreachable: nodes)
         case FailureTag.stalenessUnproven: return .stalenessUnproven(holders: nodes)
-        case FailureTag.needsUpgrade: return .needsUpgrade(members: nodes)
         case FailureTag.invalidKey: return .invalidKey(byteCount: first, maximum: second)
         case FailureTag.valueTooLarge where (first, second) == (0, 1): return .outOfMemory
         case FailureTag.valueTooLarge: return .valueTooLarge(byteCount: first, maximum: second)

@@ -24,8 +24,6 @@ package enum OperationFailure: Error, Hashable, Sendable {
     case shuttingDown
     /// The node has not found its cluster yet. Nothing changed; try again later.
     case notReady
-    /// These members run a release without tags, leases, change feeds and collections. Nothing changed.
-    case needsUpgrade(members: [NodeID])
     /// A loader has met a collection under its key. Nothing changed.
     case notAString
     /// The primary is full, and its eviction policy lets it make no room. Nothing changed.
@@ -48,7 +46,7 @@ extension OperationFailure {
         case .ownersUnreachable: true
         case .clockTooFarAhead: true
         case .stalenessUnproven, .outdated, .invalidKey, .valueTooLarge, .overloaded, .shuttingDown,
-            .notReady, .needsUpgrade, .notAString, .outOfMemory, .postponed:
+            .notReady, .notAString, .outOfMemory, .postponed:
             false
         }
     }

@@ -151,8 +151,7 @@ extension GridCacheError {
         case .timedOut, .loadTimedOut: .gatewayTimeout
         case .ownersUnreachable, .stalenessUnproven, .outdated, .clockTooFarAhead, .overloaded, .notReady,
             .shutDown, .loadFailed, .recursiveLoad, .concurrentIteration, .cancelled, .degraded,
-            .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .needsUpgrade, .snapshotFailed,
-            .tooManyKeys:
+            .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .snapshotFailed, .tooManyKeys:
             .serviceUnavailable
         }
     }

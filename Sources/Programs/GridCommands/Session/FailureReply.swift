@@ -75,9 +75,6 @@ extension CommandError {
             )
         case .shuttingDown:
             self.init("CLUSTERDOWN this node is shutting down; nothing was done")
-        case .needsUpgrade(let members):
-            self.init(
-                "ERR every member must be upgraded first\(Self.list(members, as: "older:")); \(consequence)")
         case .notReady:
             self.init(
                 "LOADING this node is still joining its cluster or restoring a snapshot; nothing was done, try again"
