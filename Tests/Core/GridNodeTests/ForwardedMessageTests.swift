@@ -103,7 +103,7 @@ struct ForwardedMessageTests {
     func queryRequest(primary: ReplicaQueryResponse.Primary) {
         let queryRequest = ReplicaQueryRequest(
             key: [1], wantsEntry: true, known: Self.version, wantsWatermark: true, isOfStandIn: true,
-            isOfLockHolder: true, lockHolder: 7, releasesLock: true)
+            lockHolder: 7, releasesLock: true)
         let queryResponse = ReplicaQueryResponse(
             primary: primary, holdsKey: true, entry: Self.form, marks: [3], isSynced: true,
             leftovers: .elsewhere, watermark: Watermark.none)

@@ -32,7 +32,7 @@ package struct NodeConfiguration: Hashable, Sendable {
     /// How often an owner asks another one whether their copies differ; `nil` for never.
     package var checkInterval: Duration? = standardCheckInterval
 
-    /// How long tombstones are kept after a placement change if some member does not report its checks.
+    /// How long tombstones are kept after a placement change if anti-entropy is off, or some member cannot complete its checks.
     ///
     /// Within that time, every slot with evictions has had its turn in a comparison.
     package var comparingTime: Duration = .seconds(660)

@@ -263,9 +263,8 @@ struct ReplicaQuery: ~Copyable {
             return ReplicaQueryRequest(
                 key: key, wantsEntry: wantsEntries,
                 known: replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version,
-                wantsWatermark: reason == .takeover,
-                isOfLockHolder: forwarded.operation.locking?.isOfHolder == true,
-                isBrief: isBrief && wantsEntries, lockHolder: forwarded.operation.locking?.holder)
+                wantsWatermark: reason == .takeover, isBrief: isBrief && wantsEntries,
+                lockHolder: forwarded.operation.locking?.holder)
         }
     }
 

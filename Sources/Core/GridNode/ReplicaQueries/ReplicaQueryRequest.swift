@@ -21,8 +21,6 @@ struct ReplicaQueryRequest: Hashable, Sendable {
     var wantsWatermark = false
     /// Whether the asker stands in for a silent primary.
     var isOfStandIn = false
-    /// Whether the asker reads or commits for a transaction that may have locked the key at the respondent.
-    var isOfLockHolder = false
     /// Whether the respondent is to send only the version of a large entry.
     var isBrief = false
     /// The transaction on whose behalf the member asks.
@@ -112,7 +110,7 @@ extension ReplicaQueryResponse {
         }
         // A lock from this node's time as primary stops all but its holder.
         var hasOnlyLock = false
-        if !queryRequest.isOfLockHolder, queryResponse.primary != .respondent(isConfirmed: true),
+        if queryResponse.primary != .respondent(isConfirmed: true),
             locks.blocks(queryRequest.key.span, against: queryRequest.lockHolder ?? 0, at: now.instant)
         {
             hasOnlyLock = queryResponse.primary == .undisputed
@@ -172,7 +170,7 @@ private enum ReplicaQueryFlags {
     static let hasKnown: UInt8 = 2
     static let wantsWatermark: UInt8 = 4
     static let isOfStandIn: UInt8 = 8
-    static let isOfLockHolder: UInt8 = 16
+    // 0.5.0 sets 16 beside a lock holder.
     static let isBrief: UInt8 = 32
     static let hasLockHolder: UInt8 = 64
     static let releasesLock: UInt8 = 128
@@ -197,7 +195,6 @@ extension WireWriter {
                 (ReplicaQueryFlags.hasKnown, queryRequest.known != nil),
                 (ReplicaQueryFlags.wantsWatermark, queryRequest.wantsWatermark),
                 (ReplicaQueryFlags.isOfStandIn, queryRequest.isOfStandIn),
-                (ReplicaQueryFlags.isOfLockHolder, queryRequest.isOfLockHolder),
                 (ReplicaQueryFlags.isBrief, queryRequest.isBrief),
                 (ReplicaQueryFlags.hasLockHolder, queryRequest.lockHolder != nil),
                 (ReplicaQueryFlags.releasesLock, queryRequest.releasesLock)
@@ -248,7 +245,6 @@ extension WireReader {
             known: flags & ReplicaQueryFlags.hasKnown != 0 ? try readVersion() : nil,
             wantsWatermark: flags & ReplicaQueryFlags.wantsWatermark != 0,
             isOfStandIn: flags & ReplicaQueryFlags.isOfStandIn != 0,
-            isOfLockHolder: flags & ReplicaQueryFlags.isOfLockHolder != 0,
             isBrief: flags & ReplicaQueryFlags.isBrief != 0,
             lockHolder: flags & ReplicaQueryFlags.hasLockHolder != 0 ? try readUInt64() : nil,
             releasesLock: flags & ReplicaQueryFlags.releasesLock != 0)

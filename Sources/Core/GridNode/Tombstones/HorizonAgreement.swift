@@ -36,7 +36,7 @@ struct HorizonAgreement: Sendable {
     /// How long before its answer a check may have been made.
     static let checkMargin = Duration.seconds(5)
 
-    /// How long after the latest placement a member that does not report its checks is assumed to have compared its copies.
+    /// How long after the latest placement a member without completed checks is assumed to have compared its copies.
     ///
     /// The time is multiplied by the number of rounds of checks that it takes to ask all members.
     private let comparingTime: Duration
