@@ -33,6 +33,22 @@ struct RefusedReplicaTests {
         #expect(cluster.write(long, cluster.key(ownedBy: [1, 0]), at: 2) == .failed(.outOfMemory))
     }
 
+    @Test("A write that its silent primary applies times out, although the next owner has no room for it")
+    func refusalAfterSilence() {
+        let key = cluster.key(ownedBy: [0, 1])
+        let store = EntryUpdate(key: key, value: bytes(long), behind: EntryLabel(tags: []), expiry: .never)
+        cluster.warmUp()
+        cluster.wire.stations[2].unheard = [0]
+
+        let answer = cluster.wait(for: .update(store, concern: .one), at: 2)?.answer
+
+        #expect(cluster.held(key, at: 0) == long)
+        guard case .failed(.timedOut) = answer else {
+            Issue.record("the write was answered with \(String(describing: answer))")
+            return
+        }
+    }
+
     @Test("It drops the older value, asks others for the key, and is not sent it again")
     func replica() {
         let key = cluster.key(ownedBy: [0, 1])
