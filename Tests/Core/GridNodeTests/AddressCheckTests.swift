@@ -31,7 +31,7 @@ struct AddressCheckTests {
 
         #expect(cluster.memberNames(1) == ["node-0", "node-1"])
         #expect(problem(at: 1, of: cluster) == .unreachable)
-        #expect(cluster.replicas.map { $0.load.health?.syncStatus.isAddressWrong } == [false, true])
+        #expect(cluster.replicas.map { $0.load.health.syncStatus.isAddressWrong } == [false, true])
 
         cluster.wire.stations[1].unreachable = []
         cluster.wire.advance(by: .seconds(10))

@@ -229,12 +229,16 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         page.keys = [bytes("one"), [UInt8](repeating: 0, count: 65_535)]
         page.examinedCount = 300
         page.nextPlace = 1 << 30
-        var load = MemberLoad()
+        let health = MemberHealth(
+            syncStatus: SyncStatus(
+                placement: 1, ownedSlotCount: 3, syncedSlotCount: 2, wasSynced: true, isLeaving: false,
+                expectsChange: false))
+        var load = MemberLoad(health: health)
         (load.entryCount, load.memoryByteCount, load.memoryLimitInBytes, load.hitCount) = (1, 2, 3, .max)
         (load.missCount, load.acceptedWriteCount, load.evictionCount) = (5, 6, 7)
         load.roundTrips = [MemberLoad.RoundTrip(zone: "east", duration: .microseconds(150_001))]
         return [
-            .load(load), .load(MemberLoad()),
+            .load(load), .load(MemberLoad(health: health)),
             .listed(page), .listed(KeyPage(isComplete: false)), .counted(1 << 40), .drawn(nil), .drawn([7]),
             .serves(nil), .adopted,
             .serves(NodeAddress("10.0.0.1:6379")),

@@ -92,13 +92,16 @@ struct LoadReportTests {
 
         let report = await LoadReport(of: cluster[0].cache)
 
-        #expect(report.rows.map(\.load?.health?.program) == [nil, program])
+        #expect(report.rows.map(\.load?.health.program) == [nil, program])
     }
 
     @Test("A silent member has no figures, and the shortest round trip of a zone stands for it")
     func silentMember() {
         let answers = [40, 20].map { milliseconds in
-            var load = MemberLoad()
+            let status = SyncStatus(
+                placement: 1, ownedSlotCount: 1, syncedSlotCount: 1, wasSynced: true, isLeaving: false,
+                expectsChange: false)
+            var load = MemberLoad(health: MemberHealth(syncStatus: status))
             load.entryCount = 1
             load.roundTrips = [MemberLoad.RoundTrip(zone: "west", duration: .milliseconds(milliseconds))]
             return MemberAnswer.load(load)

@@ -73,7 +73,7 @@ package struct Node: ~Copyable, LinkOwner {
     private var addressCheck = AddressCheck()
     /// The incarnation with which this node last contradicted a rumour about itself.
     private var spokenUpAs: UInt64 = 0
-    /// The membership's capability revision when it was last read; a change can turn a member into a guest.
+    /// The membership's capability revision when it was last read; a change can tell that a member has left for a restart.
     private var capabilityRevision: UInt64 = 0
 
     /// Messages that were refused, because the sender's clock is too far ahead.

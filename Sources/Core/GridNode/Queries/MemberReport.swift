@@ -99,7 +99,7 @@ extension Replica {
     /// - Complexity: O(shards + members).
     package var load: MemberLoad {
         let held = store.statistics
-        var load = MemberLoad()
+        var load = MemberLoad(health: MemberHealth(syncStatus: MemberReport(replica: self).syncStatus))
         load.entryCount = UInt64(clamping: held.liveEntryCount)
         load.memoryByteCount = UInt64(clamping: held.accountedByteCount)
         load.memoryLimitInBytes = UInt64(clamping: store.memoryLimitInBytes)
@@ -110,12 +110,10 @@ extension Replica {
         load.roundTrips = ownership.proximity.zones.compactMap { report in
             report.roundTrip.map { MemberLoad.RoundTrip(zone: report.zone, duration: $0) }
         }
-        var health = MemberHealth(syncStatus: MemberReport(replica: self).syncStatus)
-        health.hotKeys = store.hotKeys(limit: MemberHealth.maximumHotKeyCount).map {
+        load.health.hotKeys = store.hotKeys(limit: MemberHealth.maximumHotKeyCount).map {
             MemberHealth.HotKey(named: $0.key, sampledCount: $0.sampledCount)
         }
-        health.program = program.health
-        load.health = health
+        load.health.program = program.health
         return load
     }
 }

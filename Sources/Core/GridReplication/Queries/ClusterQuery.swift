@@ -65,7 +65,7 @@ package struct ClusterQueryResults: Hashable, Sendable {
     package var keys: [[UInt8]] = []
     /// How many keys there are, if that was asked.
     package var keyCount = 0
-    /// The answer of the one member that was asked; `nil` when it is silent, gone or too old for the question.
+    /// The answer of the one member that was asked; `nil` when it is silent or gone.
     package var answer: MemberAnswer?
     /// The last message for which the member that has taken a ``ClientReport`` has counted this node's subscribers.
     package var counted: MessagePosition?

@@ -4,7 +4,7 @@ import GridWire
 /// What a member holds, what it has done since it started, and how far it is from each zone.
 ///
 /// On the wire it is seven variable integers: entries, memory used, memory limit, hits, misses, accepted writes and evictions. A
-/// count of up to 256 zones follows, each with its name as text and its shortest round trip in nanoseconds, and then optionally a
+/// count of up to 256 zones follows, each with its name as text and its shortest round trip in nanoseconds, and then a
 /// ``MemberHealth``.
 package struct MemberLoad: Hashable, Sendable {
     /// The shortest round trip to a member of a zone.
@@ -30,9 +30,9 @@ package struct MemberLoad: Hashable, Sendable {
     package var acceptedWriteCount: UInt64 = 0
     package var evictionCount: UInt64 = 0
     package var roundTrips: [RoundTrip] = []
-    package var health: MemberHealth?
+    package var health: MemberHealth
 
-    package init() {}
+    package init(health: MemberHealth) { self.health = health }
 
     init(from reader: inout WireReader) throws(WireError) {
         entryCount = try reader.readVariableInteger()
@@ -46,7 +46,7 @@ package struct MemberLoad: Hashable, Sendable {
             let zone = try reader.readText("zone", maximumByteCount: Self.maximumZoneByteCount)
             roundTrips.append(RoundTrip(zone: zone, duration: .nanoseconds(try reader.readVariableInteger())))
         }
-        if reader.remainingByteCount > 0 { health = try MemberHealth(from: &reader) }
+        health = try MemberHealth(from: &reader)
     }
 
     func write(to writer: inout WireWriter) {
@@ -61,6 +61,6 @@ package struct MemberLoad: Hashable, Sendable {
             writer.writeText(roundTrip.zone)
             writer.writeVariableInteger(roundTrip.duration.wholeNanoseconds)
         }
-        health?.write(to: &writer)
+        health.write(to: &writer)
     }
 }

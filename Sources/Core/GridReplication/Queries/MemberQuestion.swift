@@ -15,7 +15,7 @@ package enum MemberQuestion: Hashable, Sendable {
     case snapshots([UInt8])
     /// It is to adopt this value of a shared setting.
     case setting(StampedSetting)
-    /// Its ``MemberLoad``; a member that is too old for the question answers ``count`` instead.
+    /// Its ``MemberLoad``.
     case load
     /// Delivers a report; a member that has no use for it answers ``MemberAnswer/serves(_:)``.
     case clientReport(ClientReport)

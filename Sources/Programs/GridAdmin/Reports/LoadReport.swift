@@ -67,14 +67,12 @@ struct LoadReport {
             .init("zone", .text(row.zone)), .init("status", .text(status)),
         ]
         guard let load = row.load else { return .map(head) }
-        let room = load.health.map {
-            [
-                DocumentValue.Field("can_take_over", .boolean(!$0.syncStatus.lacksRoom)),
-                .init("is_address_wrong", .boolean($0.syncStatus.isAddressWrong)),
-            ]
-        }
-        let program = load.health?.program.map { fields(of: $0, answeredAt: row.answeredAt) }
-        return .map(head + Self.sums(of: [load]) + (room ?? []) + (program ?? []))
+        let room: [DocumentValue.Field] = [
+            .init("can_take_over", .boolean(!load.health.syncStatus.lacksRoom)),
+            .init("is_address_wrong", .boolean(load.health.syncStatus.isAddressWrong)),
+        ]
+        let program = load.health.program.map { fields(of: $0, answeredAt: row.answeredAt) }
+        return .map(head + Self.sums(of: [load]) + room + (program ?? []))
     }
 
     private func fields(of program: MemberHealth.Program, answeredAt: WallTime) -> [DocumentValue.Field] {

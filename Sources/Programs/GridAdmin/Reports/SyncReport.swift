@@ -39,11 +39,11 @@ struct SyncReport {
         ReadinessRules.isNewCluster(syncStatuses.count == rows.count ? syncStatuses : nil)
     }
 
-    private var syncStatuses: [SyncStatus] { rows.compactMap { $0.load?.health?.syncStatus } }
+    private var syncStatuses: [SyncStatus] { rows.compactMap { $0.load?.health.syncStatus } }
 
     private static func obstacle(in row: LoadReport.Row) -> String? {
         let name = row.node.name.quotedForMessage
-        guard let syncStatus = row.load?.health?.syncStatus else { return "\(name) does not reply" }
+        guard let syncStatus = row.load?.health.syncStatus else { return "\(name) does not reply" }
         if syncStatus.syncedSlotCount < syncStatus.ownedSlotCount {
             return
                 "\(name) has synced \(syncStatus.syncedSlotCount) of its \(syncStatus.ownedSlotCount) slots"

@@ -32,7 +32,7 @@ final class HotKeyCensus: Sendable {
         RollCall.ask(node.replica.ownership.peers, .load, on: plane) { [self] answers in
             var counts: [UInt64: UInt64] = [:]
             for case .load(let load) in answers.values + [.load(node.replica.load)] {
-                for key in load.health?.hotKeys ?? [] { counts[key.hash, default: 0] &+= key.sampledCount }
+                for key in load.health.hotKeys { counts[key.hash, default: 0] &+= key.sampledCount }
             }
             let now = plane.loop.now
             latest.withLock { $0 = Counts(byHash: counts, takenAt: now, usedAt: now) }
