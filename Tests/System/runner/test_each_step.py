@@ -51,6 +51,13 @@ class EachStepTests(unittest.TestCase):
 
         self.assertEqual(self.results(), (0, ["passed"] * 3))
 
+    def test_two_steps_load_the_machine_when_none_is_left_that_waits(self) -> None:
+        self.add("05-pipe", "# schedule: builds", "mkfifo .build/pipe")
+        self.add("10-writer", "# schedule: loads", "timeout 60 sh -c 'echo >.build/pipe'")
+        self.add("20-reader", "# schedule: loads", "timeout 60 cat .build/pipe")
+
+        self.assertEqual(self.results(), (0, ["passed"] * 3))
+
 
 if __name__ == "__main__":
     unittest.main()
