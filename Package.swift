@@ -16,7 +16,7 @@ let strict: [SwiftSetting] = [
 /// Every shipped target; tests use `strict`, because test macros expand to unmarked unsafe code.
 let memorySafe: [SwiftSetting] = strict + [.strictMemorySafety()]
 
-/// An optimised build tests optimised modules; optimising the tests too would only double its time.
+/// An optimised build is there to test the optimised modules, so it spends no time on optimising the tests.
 let forTests: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
 /// Lifetime annotations for types that borrow spans.
