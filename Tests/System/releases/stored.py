@@ -11,7 +11,7 @@ from pathlib import Path
 
 from Tests.System.rig import program
 from Tests.System.rig.node import Node
-from Tests.System.rig.resp import Command, ErrorReply
+from Tests.System.rig.resp import CheckError, Command, ErrorReply, Reply
 from Tests.System.snapshots.site import Site
 
 STORE = Path(__file__).with_name("snapshots")
@@ -44,7 +44,7 @@ def writes() -> list[Command]:
 
 
 def read(node: Node) -> list[str]:
-    """A line for each question that the node knows, with its reply."""
+    """A line for each question, with its reply."""
     strings = ("plain", "compressed", "expiring", "deleted", "tagged", "invalidated")
     commands: list[Command] = [*(("GET", key) for key in strings), ("PEXPIRETIME", "expiring")]
     for size in SIZES:
@@ -58,9 +58,14 @@ def read(node: Node) -> list[str]:
     commands += [("SELECT", 5), ("GET", "flushed"), ("GET", "five")]
     with closing(node.resp()) as client:
         replies = zip(commands, client.pipeline(commands), strict=True)
-    return [
-        f"{ask[0]!s} {ask[1]!s}: {reply!r}" for ask, reply in replies if not isinstance(reply, ErrorReply)
-    ]
+    return [f"{ask[0]!s} {ask[1]!s}: {reply!r}" for ask, reply in replies if is_known(ask, reply)]
+
+
+def is_known(command: Command, reply: Reply) -> bool:
+    """Whether the release has the command; any other error ends the check."""
+    if isinstance(reply, ErrorReply) and "unknown command" not in str(reply):
+        raise CheckError(f"{command[0]!s} failed: {reply}")
+    return not isinstance(reply, ErrorReply)
 
 
 def site_in(folder: Path, binaries: Path) -> Site:
@@ -77,7 +82,9 @@ def record(binaries: Path) -> None:
         with site.cluster(2) as cluster:
             node = site.start(cluster, "ab")[0]
             with closing(node.resp()) as client:
-                client.pipeline([("CONCERN.SET", "all"), *commands])
+                for command in [("CONCERN.SET", "all"), *commands]:
+                    if not is_known(command, client.call(*command)):
+                        print(f"{version} lacks {command[0]!s}")
             (STORE / f"{version}.txt").write_text("".join(f"{line}\n" for line in read(node)))
             cluster.leave(*cluster.nodes)
 
