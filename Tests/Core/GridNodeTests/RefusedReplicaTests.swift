@@ -38,7 +38,7 @@ struct RefusedReplicaTests {
         let key = cluster.key(ownedBy: [0, 1])
         let store = EntryUpdate(key: key, value: bytes(long), behind: EntryLabel(tags: []), expiry: .never)
         cluster.warmUp()
-        cluster.wire.stations[2].unheard = [0]
+        for number in [1, 2] { cluster.wire.stations[number].unheard = [0] }
 
         let answer = cluster.wait(for: .update(store, concern: .one), at: 2)?.answer
 
