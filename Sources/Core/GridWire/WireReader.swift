@@ -3,7 +3,7 @@
 /// Integers are big-endian. Every read either advances past exactly its field or throws and leaves the reader
 /// unchanged.
 ///
-/// Reading a single byte is inlinable, which speeds up the forwarded requests in `gridbench sessions`.
+/// Reading integers and bytes of a known length is inlinable, which speeds up the forwarded requests in `gridbench sessions`.
 @usableFromInline
 package struct WireReader: ~Escapable {
     @usableFromInline let bytes: Span<UInt8>
@@ -31,16 +31,19 @@ package struct WireReader: ~Escapable {
         return bytes[offset]
     }
 
+    @inlinable
     @_lifetime(self: copy self)
     package mutating func readUInt16() throws(WireError) -> UInt16 {
         try UInt16(bigEndian: readWord())
     }
 
+    @inlinable
     @_lifetime(self: copy self)
     package mutating func readUInt32() throws(WireError) -> UInt32 {
         try UInt32(bigEndian: readWord())
     }
 
+    @inlinable
     @_lifetime(self: copy self)
     package mutating func readUInt64() throws(WireError) -> UInt64 {
         try UInt64(bigEndian: readWord())
@@ -82,10 +85,10 @@ package struct WireReader: ~Escapable {
     }
 
     /// Borrows the next `byteCount` bytes.
-    @inline(__always)
+    @inlinable @inline(__always)
     @_lifetime(copy self)
     package mutating func readBytes(_ byteCount: Int) throws(WireError) -> Span<UInt8> {
-        try require(byteCount)
+        if byteCount < 0 || byteCount > remainingByteCount { try require(byteCount) }
         defer { offset += byteCount }
         return bytes.extracting(offset..<offset + byteCount)
     }
@@ -131,9 +134,10 @@ package struct WireReader: ~Escapable {
     }
 
     /// Reads an integer without converting its byte order.
+    @inlinable @inline(__always)
     @_lifetime(self: copy self)
-    private mutating func readWord<Word: FixedWidthInteger & BitwiseCopyable>() throws(WireError) -> Word {
-        try require(MemoryLayout<Word>.size)
+    mutating func readWord<Word: FixedWidthInteger & BitwiseCopyable>() throws(WireError) -> Word {
+        if MemoryLayout<Word>.size > remainingByteCount { try require(MemoryLayout<Word>.size) }
         defer { offset += MemoryLayout<Word>.size }
         // Safe because `require` has checked that enough bytes are left at `offset`.
         return unsafe bytes.bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: Word.self)

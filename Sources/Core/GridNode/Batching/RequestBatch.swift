@@ -101,8 +101,10 @@ struct RequestBatch: Sendable {
     private var floors: [(item: Int, floor: Version)] = []
     /// Whether a request may be hedged.
     private(set) var hasOwnerReads = false
+    private var sparesLocks = false
+
     /// The capabilities that the receiver needs for this batch.
-    private(set) var capabilities = Capabilities.required
+    var capabilities: Capabilities { sparesLocks ? .sparedLocks : .required }
 
     var byteCount: Int { keys.count + fields.count }
 
@@ -144,7 +146,7 @@ struct RequestBatch: Sendable {
             fields.write(task.rawValue)
             fields.write(rule, operand: operand)
             if rule.hasOperand { operandByteCount = operand.count }
-            if rule.sparesLock { capabilities.insert(.sparedLocks) }
+            if rule.sparesLock { sparesLocks = true }
         case .script(let isReadOnly, _):
             task = isReadOnly ? .readOnlyScript : wantsCopy ? .scriptAndCopy : .script
             fields.write(task.rawValue)
@@ -176,7 +178,7 @@ struct RequestBatch: Sendable {
         if !floors.isEmpty { floors.removeAll(keepingCapacity: true) }
         keys.removeAll()
         fields.removeAll()
-        (isFull, hasOwnerReads, capabilities) = (false, false, .required)
+        (isFull, hasOwnerReads, sparesLocks) = (false, false, false)
     }
 
     /// Copies the request at `index` out of the batch, so that it can be sent on its own.
@@ -210,6 +212,7 @@ extension WireWriter {
 }
 
 extension WireReader {
+    @inline(__always)
     @_lifetime(self: copy self)
     mutating func readTag<Tag: RawRepresentable<UInt8>>(_ field: FieldName) throws(WireError) -> Tag {
         let number = try readUInt8()

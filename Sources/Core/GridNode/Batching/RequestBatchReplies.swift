@@ -197,7 +197,7 @@ struct RequestBatchReplies {
 
 extension KeyRequest.Action {
     fileprivate var isLeasing: Bool {
-        if case .update(let rule, _) = self { rule.labelling == .leasing } else { false }
+        if case .update(let rule, _) = self { rule.leases } else { false }
     }
 
     @inline(__always)

@@ -173,7 +173,7 @@ struct RequestBatcher: ~Copyable {
         case .update(let rule, let concern):
             // Under the concern `local`, only a change that does not depend on the entry bypasses the primary.
             guard concern == .one || rule.isRead || concern == .local && !rule.isUnconditional,
-                rule.labelling != .leasing || !replica.waits.isAwaited(key),
+                !rule.leases || !replica.waits.isAwaited(key),
                 !rule.operates || !replica.waits.isAwaited(key),
                 operandByteCount <= replica.store.maximumValueByteCount(forKey: key)
             else { return false }

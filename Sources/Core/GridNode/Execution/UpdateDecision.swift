@@ -213,6 +213,7 @@ package struct UpdateDecision {
         return .none
     }
 
+    @inline(__always)
     private func isConditionMet(by live: EntryMetadata?, newExpiry: WallTime?) -> Bool {
         switch rule.condition {
         // A bound is checked where the number is parsed.

@@ -53,8 +53,8 @@ extension Replica {
         func send(to owner: UInt16) {
             let outbox = latest.outboxes[Int(owner)]
             let admission = enqueue(write, key: key, into: outbox)
-            if admission == .wakesFlusher, let outbox { woken.append(outbox) }
-            if admission == .full { full = outbox } else { isTaken = true }
+            if case .wakesFlusher = admission, let outbox { woken.append(outbox) }
+            if case .full = admission { full = outbox } else { isTaken = true }
         }
         // Once the entry is in the outboxes of the current ownership, the next change of ownership reroutes it.
         func isOutdated() -> Bool {

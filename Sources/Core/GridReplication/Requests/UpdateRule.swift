@@ -60,6 +60,9 @@ package struct UpdateRule: Hashable, Sendable {
 
     @inlinable package var operates: Bool { if case .operate = action { true } else { false } }
 
+    /// A pattern, because `==` on a type of another module is a call through its witness table.
+    package var leases: Bool { if case .leasing = labelling { true } else { false } }
+
     package var editsBits: Bool { if case .editBits = action { true } else { false } }
 
     /// Whether it may write behind the end of the value, which fills the gap with zeros.

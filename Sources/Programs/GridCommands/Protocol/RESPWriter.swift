@@ -177,7 +177,9 @@ package struct RESPWriter: Sendable {
     }
 
     package mutating func writeInteger(_ number: Int64) {
-        writeHeader(":", number)
+        // Most counts of changed keys and elements have one digit.
+        guard (0..<10).contains(number) else { return writeHeader(":", number) }
+        append(0x0A0D_303A | UInt64(number) << 8, byteCount: 4)
     }
 
     package mutating func writeBulk(_ content: Span<UInt8>) {

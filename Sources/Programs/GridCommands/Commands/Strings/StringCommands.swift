@@ -158,6 +158,6 @@ extension StringOptions {
     }
 
     var reply: PendingReply {
-        returnsPrevious ? .previousValue : condition == .always ? .okay : .okayOrNull
+        if returnsPrevious { .previousValue } else if case .always = condition { .okay } else { .okayOrNull }
     }
 }
