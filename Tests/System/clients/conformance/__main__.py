@@ -61,10 +61,10 @@ def passed_of_client(protocol: int, server: Server, folder: Path) -> set[str]:
     }
 
 
-def suites(gridcached: Sequence[str]) -> list[tuple[str, Suite, dict[str, Server]]]:
+def suites(gridcached: Sequence[str], entries: Sequence[int]) -> list[tuple[str, Suite, dict[str, Server]]]:
     """Each suite with its name, and the servers that it runs against."""
     alone = {"one node": single_node(gridcached)}
-    members = {f"through member {entry}": cluster(gridcached, entry) for entry in range(MEMBER_COUNT)}
+    members = {f"through member {entry}": cluster(gridcached, entry) for entry in entries}
     return [
         *((f"unit/{unit}", partial(passed_of_redis, unit), alone) for unit in UNITS),
         *((f"unit/{unit}", partial(passed_of_redis, unit), alone | members) for unit in CLUSTER_UNITS),
@@ -75,6 +75,7 @@ def suites(gridcached: Sequence[str]) -> list[tuple[str, Suite, dict[str, Server
 def main() -> None:
     parser = program.bare_parser(__doc__)
     parser.add_argument("--only", default="", help="a regular expression for the names of the suites to run")
+    parser.add_argument("--member", type=int, choices=range(MEMBER_COUNT), help="default: each in turn")
     parser.add_argument("gridcached", nargs=argparse.REMAINDER, help="the program, and further flags for it")
     arguments = parser.parse_args()
     redis = redis_with(single_node(arguments.gridcached).commands())
@@ -90,8 +91,9 @@ def main() -> None:
             surprises += [f"{name}, {place}: {test}" for test in sorted(failed - known)]
         return surprises
 
+    entries = range(MEMBER_COUNT) if arguments.member is None else [arguments.member]
+    chosen = [suite for suite in suites(arguments.gridcached, entries) if re.search(arguments.only, suite[0])]
     with isolated_workers() as workers:
-        chosen = [suite for suite in suites(arguments.gridcached) if re.search(arguments.only, suite[0])]
         surprises = [line for lines in workers.map(lambda suite: check(*suite), chosen) for line in lines]
     if surprises:
         sys.exit("only Redis passes:\n" + "\n".join(surprises))
