@@ -23,6 +23,14 @@ CATEGORIES = (
 NAMES = "get set del publish psubscribe config config|get client client|list object|encoding select|1 eval"
 KEY_PATTERNS = ["s*", "*0", "*1", "[hl]*", "?set*", "string?"]
 CHANNELS = ["room:1", "room:12", "room:?", "room:*", "*", "news"]
+MALFORMED = (
+    "EXECABORT",
+    "syntax error",
+    "not an integer",
+    "Invalid bitfield",
+    "at least 1",
+    "greater than number of args",
+)
 OTHER_COMMANDS: list[Command] = [
     *(("PUBLISH", channel, "text") for channel in CHANNELS),
     *(("SPUBLISH", channel, "text") for channel in CHANNELS),
@@ -65,10 +73,7 @@ def _is_malformed(command: Command, valkey: RESPClient) -> bool:
     """Such a command does nothing, whichever keys a server takes it to name."""
     reply = valkey.pipeline([("AUTH", "default", "any"), ("MULTI",), command, ("EXEC",)])[-1]
     error = reply[0] if isinstance(reply, list) else reply
-    return isinstance(error, ErrorReply) and any(
-        words in error.message
-        for words in ("EXECABORT", "syntax error", "not an integer", "Invalid bitfield", "at least 1")
-    )
+    return isinstance(error, ErrorReply) and any(words in error.message for words in MALFORMED)
 
 
 def _ask(client: RESPClient, user: str, commands: list[Command]) -> list[str]:
