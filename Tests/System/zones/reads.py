@@ -6,6 +6,9 @@ By bytes: a read that leaves takes its key along, and the keys here are long and
 leave the zone, divided by the length of a key, are an upper bound of the reads that left, hedges included.
 Gossip is not subtracted: it amounts to about one key a second. Where writes cross as well, the same writes
 are repeated without the reads, and their bytes are subtracted.
+
+A key also leaves in a report when it becomes hot, and after that at one hit in 1,024. So the keys are either
+hot before the bytes are counted, or seldom hit.
 """
 
 import random
@@ -13,10 +16,10 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
-from Tests.System.rig.resp import CheckError
+from Tests.System.rig.resp import CheckError, Command
 from Tests.System.zones.figures import Figure, despite_noise, none_of
 from Tests.System.zones.load import Outcome, Request, converse_together, milliseconds, mixture, random_key
-from Tests.System.zones.site import HOME, Site
+from Tests.System.zones.site import HOME, Site, perform
 
 LEAVING_PERCENT = 1
 # A share up to so many times the bound may be the machine's doing.
@@ -26,6 +29,7 @@ READ_COUNT = 2400
 # Reads that stay in the zone are done long before; this ends a measurement of those that do not.
 READ_SECONDS, MIXED_SECONDS = 3, 6
 WRITE_SHARE = 0.1
+HEATING_ROUNDS, REPORT_SECONDS = 6, 0.3
 # On a longer link, a read that has left may be overtaken by its hedge in the zone, before a round trip ends.
 SLOW_SECONDS = 0.05
 
@@ -41,13 +45,14 @@ def reads(site: Site) -> Iterator[Figure]:
     site.await_replication()
     if (site.network.traffic() - before).crossing < len(values) * KEY_BYTES:
         raise CheckError("the counters have missed keys that crossed, so they prove nothing")
+    _heat(site, [*(("GET", key) for key in strings), *(("HLEN", key) for key in hashes)])
 
     def get() -> Request:
         return Request(("GET", key := dice.choice(strings)), values[key])
 
     def get_ten() -> Request:
-        keys = dice.sample(strings, 10)
-        return Request(("MGET", *keys), [values[key] for key in keys])
+        keys = dice.sample(strings, 2) + dice.sample(absent, 8)
+        return Request(("MGET", *keys), [values.get(key) for key in keys])
 
     def get_field() -> Request:
         key = dice.choice(hashes)
@@ -76,6 +81,14 @@ def latencies(name: str, outcomes: Sequence[Outcome]) -> list[Figure]:
     return [Figure(f"{name} p{rank}", milliseconds(outcomes, rank), "ms") for rank in (50, 90)]
 
 
+def _heat(site: Site, commands: Sequence[Command]) -> None:
+    """Makes the keys hot in the home zone, in rounds, because a node keeps only 1 MiB of unsent reports."""
+    for _ in range(HEATING_ROUNDS):
+        for node in site.nodes_in(HOME):
+            perform(node, [*commands, *commands])
+        time.sleep(REPORT_SECONDS)
+
+
 def _only_reads(site: Site, name: str, make: Callable[[], Request], seen: list[Outcome]) -> list[Figure]:
     nodes = site.nodes_in(HOME)
     scripts = [[make() for _ in range(READ_COUNT // len(nodes))] for _ in nodes]
@@ -91,7 +104,8 @@ def _only_reads(site: Site, name: str, make: Callable[[], Request], seen: list[O
 
 def _mixed_by_latency(site: Site, seen: list[Outcome]) -> list[Figure]:
     # The clients spend most of their time waiting for writes, so it takes many of them.
-    outcomes, _ = _run(site, _mixed_scripts(site.dice, clients=12, requests=250), MIXED_SECONDS)
+    scripts = _mixed_scripts(site.dice, clients=12, requests=250, key_count=12)
+    outcomes, _ = _run(site, scripts, MIXED_SECONDS)
     seen += outcomes
     all_reads = [each for each in outcomes if each.request.is_read]
     own = [each for each in all_reads if each.request.reads_back]
@@ -103,7 +117,7 @@ def _mixed_by_latency(site: Site, seen: list[Outcome]) -> list[Figure]:
 
 
 def _mixed_by_bytes(site: Site, seen: list[Outcome]) -> list[Figure]:
-    scripts = _mixed_scripts(site.dice, clients=3, requests=3000)
+    scripts = _mixed_scripts(site.dice, clients=3, requests=3000, key_count=3000)
     outcomes, with_reads = _run(site, scripts)
     seen += outcomes
     # The hash tag of a key is the whole of its former self, so the twins have the same owners.
@@ -124,9 +138,7 @@ def _mixed_by_bytes(site: Site, seen: list[Outcome]) -> list[Figure]:
     return [Figure("mixed leaves", share, "%", LEAVING_PERCENT, detail), *latencies("mixed", all_reads)]
 
 
-def _mixed_scripts(dice: random.Random, clients: int, requests: int) -> list[list[Request]]:
-    """Each key is written about twice."""
-    key_count = round(requests * WRITE_SHARE / 2)
+def _mixed_scripts(dice: random.Random, clients: int, requests: int, key_count: int) -> list[list[Request]]:
     keys = ([random_key(dice, KEY_BYTES) for _ in range(key_count)] for _ in range(clients))
     return [list(mixture(dice, each, requests, WRITE_SHARE)) for each in keys]
 
