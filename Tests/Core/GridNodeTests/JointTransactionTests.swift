@@ -57,6 +57,30 @@ struct JointTransactionTests {
 
     private var ones: [ValueEdit.Outcome?] { keys.map { _ in .number(1) } }
 
+    @Test("A key that a check has found absent stays so until the other primaries have checked theirs")
+    func checkOfAbsence() throws {
+        let cluster = makeCluster()
+        let absent = [cluster.key(ownedBy: [1, 2]), cluster.key(ownedBy: [2, 1])]
+        var check = CrossSlotTransaction(
+            requiring: absent.map { SlotTransaction.Requirement(key: $0, version: nil) }, steps: [],
+            holder: cluster.replicas[0].locks.makeHolder(), concern: .one, aim: .check,
+            joining: SlotJoining(at: cluster.replicas[0]))
+        let parts = requests(of: check.begin())
+        try #require(parts.map(\.key) == absent)
+
+        let first = answers(to: .ask([parts[0]]), in: cluster)
+        let update = EntryUpdate(key: absent[0], value: .edit(.add(1)), expiry: .keep)
+        _ = cluster.begin(.update(update, concern: .one), at: 3)
+        cluster.wire.advance(by: .milliseconds(20))
+        let (meanwhile, second) = (cluster.held(absent[0], at: 1), answers(to: .ask([parts[1]]), in: cluster))
+        let next = check.receive(first + second)
+        let result = finish(&check, from: next, in: cluster)
+        cluster.wire.advance(by: .milliseconds(20))
+
+        #expect(meanwhile == nil && result == [])
+        #expect(cluster.held(absent[0], at: 1) == "1" && cluster.replicas.allSatisfy { $0.locks.isEmpty })
+    }
+
     @Test("Each primary gets one request, and the entry node keeps the new entries of only its own slots")
     func oneRequest() {
         let cluster = makeCluster()

@@ -1,3 +1,5 @@
+private import GridStore
+
 /// Carries out a ``SlotTransaction`` whose keys have several primaries: it locks and validates at all of them, then commits at all.
 ///
 ///     var next = transaction.begin()
@@ -40,7 +42,9 @@ package struct CrossSlotTransaction: Sendable {
         case readOnLocking
         /// Carry out the steps, which only read, without locks; each part is read at another time.
         case peek
-        /// Only tell whether the requirements hold, without locks.
+        /// Only tell whether the requirements, which were read earlier, have all held at one instant.
+        ///
+        /// An unchanged version shows that without locks. An absent key may have existed in between, so it takes them.
         case check
     }
 
@@ -89,6 +93,9 @@ package struct CrossSlotTransaction: Sendable {
         self.holder = holder
         self.concern = concern
         self.aim = aim
+        // A check under locks reads each key once more, because only a step learns that its lock has run out.
+        let needsLocks = aim == .check && requirements.contains { $0.version == nil && $0.absentSince == nil }
+        let steps = needsLocks ? requirements.map { .read(key: $0.key, extent: .parts([.nothing])) } : steps
         division = TransactionParts(
             requiring: requirements, steps: steps, heldKeys: heldKeys, joining: joining)
         longestSpan = joining?.longestSpan ?? .usual
@@ -113,7 +120,9 @@ package struct CrossSlotTransaction: Sendable {
         case .commit, .read: return ask(.attempt, in: .locking)
         case .readOnLocking: return ask(.take, in: .locking)
         case .peek: return ask(nil, in: .looking)
-        case .check: return ask(.check, in: .looking)
+        case .check:
+            return parts.count > 1 && !division.steps.isEmpty
+                ? ask(.attempt, in: .locking) : ask(.check, in: .looking)
         case .commitHeld:
             aim = .commit
             // The holder did not know how much it would write when it took its locks.
@@ -257,6 +266,7 @@ package struct CrossSlotTransaction: Sendable {
 
     /// The answers of the parts, in the order of the steps.
     private func results(of answers: [CacheAnswer]) -> [CacheAnswer] {
+        guard stepCount > 0 else { return [] }
         var results = [CacheAnswer](repeating: .missing, count: stepCount)
         for case (let part, .decided(let made?)) in zip(parts, answers) {
             for (index, result) in zip(part.stepIndices, made) { results[index] = result }

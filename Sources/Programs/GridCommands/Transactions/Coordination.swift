@@ -67,6 +67,19 @@ struct Coordination: Sendable {
         }
     }
 
+    /// Continues with `nil` unless the requirements have all held at one instant since they were read.
+    ///
+    /// - Precondition: there are some.
+    static func check(
+        _ requirements: [SlotTransaction.Requirement], for client: ClientState,
+        then continuation: @escaping Continuation
+    ) -> CommandOutcome {
+        let check = CrossSlotTransaction(
+            requiring: requirements, steps: [], holder: client.facilities.replica?.locks.makeHolder() ?? 0,
+            concern: .one, aim: .check, joining: client.facilities.slotJoining)
+        return carryOut(check, for: client, then: continuation)
+    }
+
     /// - Precondition: the transaction has keys.
     static func carryOut(
         _ transaction: CrossSlotTransaction, for client: ClientState,

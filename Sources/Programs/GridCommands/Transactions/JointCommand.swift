@@ -105,10 +105,8 @@ struct JointCommand: Sendable {
             let requirements = zip(requests, answers).map {
                 SlotTransaction.Requirement(key: $0.key, version: $1.entry?.version)
             }
-            let check = CrossSlotTransaction(
-                requiring: requirements.filter { named.insert($0).inserted }, steps: [], holder: 0,
-                concern: .one, aim: .check, joining: client.facilities.slotJoining)
-            return Coordination.carryOut(check, for: client) { result, client throws(CommandError) in
+            let distinct = requirements.filter { named.insert($0).inserted }
+            return Coordination.check(distinct, for: client) { result, client throws(CommandError) in
                 guard result == nil else { return write(answers, &client) }
                 guard attemptCount < Self.maximumAttemptCount else {
                     throw CommandError(

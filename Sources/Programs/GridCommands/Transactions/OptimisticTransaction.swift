@@ -384,12 +384,8 @@ struct OptimisticTransaction: Sendable {
             return Coordination.carryOut(
                 SlotTransaction(requiring: requirements, steps: steps), for: client, then: continuation)
         }
-        // Nothing to write: if all versions are unchanged and no key is locked, the reads were all current at the time of the last one.
         guard !requirements.isEmpty else { return try ending([], &client) }
-        let check = CrossSlotTransaction(
-            requiring: requirements, steps: [], holder: 0, concern: .one, aim: .check,
-            joining: client.facilities.slotJoining)
-        return Coordination.carryOut(check, for: client, then: continuation)
+        return Coordination.check(requirements, for: client, then: continuation)
     }
 
     /// Throws the error of a failed change, if there is one.
