@@ -469,6 +469,9 @@ let testing: [Target] = [
     .testTarget(name: "HouseRulesTests", path: "Tests/HouseRulesTests", swiftSettings: forTests),
 ]
 
+/// If set, the only test targets; SwiftPM compiles all into one program, and a sanitizer runs few of them.
+let chosenTests = Context.environment["GRID_TEST_TARGETS"]?.split(separator: " ").map(String.init)
+
 let package = Package(
     name: "GridCache",
     // `InlineArray` and `Array.span` need it.
@@ -492,5 +495,5 @@ let package = Package(
     targets: [
         foundations, core, snapshots, runtime, library, programs, simulator, benchmarks, libraryForTests,
         examples, testing,
-    ].flatMap { $0 }
+    ].flatMap { $0 }.filter { !$0.isTest || chosenTests?.contains($0.name) != false }
 )
