@@ -51,6 +51,9 @@ class PlanRun:
 
     def _read_under_wrong_clock(self, step: Step) -> None:
         """Such reads may miss, fail or time out, so nobody awaits them; but they must not change the data."""
+        # A blocked client tries its pop again every second, and a write may be refused under such a clock.
+        if self._audience.awaited_keys:
+            return
         protocol = step.client.protocol
         with (
             closing(self._testbed.connect(step.client.node, protocol)) as wire,

@@ -35,8 +35,6 @@ PAUSE_SECONDS = {Fault.PAUSE: 0.4, Fault.STALL: STALL_SECONDS + 0.5}
 SLOW_CYCLE_SECONDS = (0.03, 0.01)
 MAXIMUM_SLOW_CYCLES = 50
 CLOCK_OFFSET_SECONDS = {Fault.CLOCK_AHEAD: 0.3, Fault.CLOCK_FAR_AHEAD: 2_000_000}
-# A thread that still sees a jump stamps so far ahead, and the other nodes refuse its node's writes meanwhile.
-STAMP_LEAD_SECONDS = 1
 
 
 class Testbed(ExitStack):
@@ -85,8 +83,6 @@ class Testbed(ExitStack):
             self._step_clock(fault[1], CLOCK_OFFSET_SECONDS[fault[0]])
             yield
             self._step_clock(fault[1], 0)
-            if fault[0] is Fault.CLOCK_FAR_AHEAD:
-                time.sleep(STAMP_LEAD_SECONDS)
         else:
             node, is_over = self.cluster.nodes[fault[1]], threading.Event()
             pause(node)
