@@ -210,7 +210,7 @@ CASES = {
     )
 }
 # These limit a latency, which other work on the machine would raise.
-LATENCY_CASES = ("many-fields-expire", "leaderboard", "large-script-is-isolated")
+LATENCY_CASES = ("many-fields-expire", "leaderboard", "large-script-is-isolated", "largest-values")
 
 
 def parse_options() -> argparse.Namespace:
