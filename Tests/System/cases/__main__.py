@@ -210,7 +210,13 @@ CASES = {
     )
 }
 # These limit a latency, which other work on the machine would raise.
-LATENCY_CASES = ("many-fields-expire", "leaderboard", "large-script-is-isolated", "largest-values")
+LATENCY_CASES = (
+    "many-fields-expire",
+    "leaderboard",
+    "large-script-is-isolated",
+    "largest-values",
+    "one-way-cut",
+)
 
 
 def parse_options() -> argparse.Namespace:
