@@ -123,7 +123,8 @@ struct ClusterTests {
         var nodes = try await Self.cluster(names, writeTimeout: Self.burstTimeout)
         defer { withExtendedLifetime(nodes) {} }
         let known = (0..<200).map { "known:\($0)" }
-        _ = try await nodes[0].connect().pipeline(known.map { ["SET", $0, $0] })
+        let stored = try await nodes[0].connect().pipeline(known.map { ["SET", $0, $0] })
+        try #require(stored.first { $0 != .status("OK") } == nil)
         for client in try await Self.clients(of: nodes) { try #require(try await Self.holds(known, client)) }
         var written = known
 
