@@ -196,6 +196,7 @@ extension ProgramDescription {
                 CommandOption("--memory", "MIB", "Memory limit of each server (default: 128)."),
                 CommandOption(
                     "--quota", "PERCENT", "Stop each server for the rest of every 100 ms (default: 100)."),
+                CommandOption("--brief", "", "Offer only 0.5, 2 and 10 times the capacity."),
                 CommandOption("--without-peer", "", "Measure only the nodes."),
             ] + comparison(defaultLoads: "").suffix(4),
             "Offer three full nodes, and Valkey, 0.5 to 10 times their capacity. Fails on an error, a false death, goodput "

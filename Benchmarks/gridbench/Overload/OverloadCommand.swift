@@ -18,7 +18,6 @@ struct OverloadCommand {
     }
 
     private static let shape = ClusterShape(nodeCount: 3, copyCount: 2)
-    private static let factors = [0.5, 1, 2, 5, 10]
     /// So many clients together offer the capacity; a larger load comes from more of them.
     private static let clientCount = 24
     private static let fillTime = Duration.seconds(8)
@@ -30,12 +29,14 @@ struct OverloadCommand {
     private let quotaPercentage: Int
     private let duration: Duration
     private let roundCount: Int
+    private let factors: [Double]
     private let measuresPeer: Bool
 
     init(_ arguments: ParsedCommand) throws(CommandProblem) {
         options = try ServerOptions(arguments, largestValueByteCount: 1 << 20)
         memoryInMebibytes = try arguments.number("--memory", in: 64...16_384) ?? 128
         roundCount = try arguments.number("--rounds", in: 1...100) ?? 3
+        factors = arguments.contains("--brief") ? [0.5, 2, 10] : [0.5, 1, 2, 5, 10]
         measuresPeer = !arguments.contains("--without-peer")
         quotaPercentage = try arguments.number("--quota", in: 10...100) ?? 100
         duration = .seconds(try arguments.number("--seconds", in: 1...600) ?? 3)
@@ -105,7 +106,7 @@ struct OverloadCommand {
         }
         let light = PacedClient(port: ports[0], prefix: "light:")
         defer { light.stop() }
-        var all = Self.factors.map { Bursts(factor: $0) }
+        var all = factors.map { Bursts(factor: $0) }
         for _ in 0..<roundCount {
             for index in all.indices {
                 try burst(&all[index], of: &load, to: ports, capacity: capacity, beside: light)

@@ -1,6 +1,7 @@
 """Runs cases of ordinary use on real nodes: four of them with two copies, unless a case says otherwise."""
 
 import argparse
+import inspect
 import time
 from pathlib import Path
 
@@ -217,6 +218,8 @@ LATENCY_CASES = (
     "largest-values",
     "one-way-cut",
 )
+# The cases of these topics apply heavy loads, and take most of the time.
+LOAD_TOPICS = (churn, client_memory, eviction, hot_keys, overload, transfers)
 
 
 def parse_options() -> argparse.Namespace:
@@ -225,6 +228,7 @@ def parse_options() -> argparse.Namespace:
     add = parser.add_argument
     add("cases", nargs="*", metavar="CASE", help="default: all but those of --latency")
     add("--latency", action="store_true", help=f"default to {', '.join(LATENCY_CASES)}, for an idle machine")
+    add("--third", type=int, choices=range(3), help="of the heavy loads, only every third, from this one")
     add("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
     add("--runs", type=program.positive, default=1, help="of each, with consecutive seeds (default: 1)")
     add("--seed", type=int, default=1, help="varies sizes and choices; 1 gives those stated below (default)")
@@ -236,11 +240,19 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
+def default_cases(options: argparse.Namespace) -> list[str]:
+    names = [name for name in CASES if (name in LATENCY_CASES) == options.latency]
+    if options.third is None:
+        return names
+    loads = [name for name in names if inspect.getmodule(CASES[name]) in LOAD_TOPICS]
+    return [name for name in names if name not in loads or name in loads[options.third :: 3]]
+
+
 def check() -> list[str]:
     options = parse_options()
     sandbox, failed = Sandbox(), []
     for seed in range(options.seed, options.seed + options.runs):
-        for name in options.cases or [name for name in CASES if (name in LATENCY_CASES) == options.latency]:
+        for name in options.cases or default_cases(options):
             print(title := f"{name} --seed {seed}", flush=True)
             began, stage = time.monotonic(), Stage(sandbox, options, seed)
             try:

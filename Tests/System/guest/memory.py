@@ -14,6 +14,8 @@ from Tests.System.rig.resp import CheckError
 MEMORY_MAX = 256 * MEBIBYTE
 WRITER_COUNT = 48
 CGROUP = Path("/sys/fs/cgroup/system.slice") / UNIT
+# Made by `.ci/full/92-systemd --all`.
+ALL_LOADS_MARKER = Path("all-loads")
 
 
 def _incompressible(length: int) -> bytes:
@@ -81,17 +83,25 @@ def _survive(load: Callable[[], None]) -> None:
     print(f"ok: {load.__name__}: memory.peak {peak:.0f} MiB, peak RSS {resident:.0f}, limit {limit:.0f}")
 
 
+def _start_and_fill() -> None:
+    systemctl("start")
+    expect("memory.max", int((CGROUP / "memory.max").read_text()), MEMORY_MAX)
+    _survive(fill)
+
+
 def check() -> list[str]:
     """Each load gets a new node, because a cgroup's peak cannot be reset. Returns the findings."""
     drop_in = Path(f"/run/systemd/system/{UNIT}.d/memory.conf")
     drop_in.parent.mkdir(exist_ok=True)
     drop_in.write_text(f"[Service]\nMemoryMax={MEMORY_MAX}\n")
     run("systemctl", "daemon-reload")
+    if not ALL_LOADS_MARKER.exists():
+        _start_and_fill()
+        systemctl("stop")
+        return []
     findings = []
     for load in (large_values, stalled_subscriber):
-        systemctl("start")
-        expect("memory.max", int((CGROUP / "memory.max").read_text()), MEMORY_MAX)
-        _survive(fill)
+        _start_and_fill()
         try:
             _survive(load)
         except (CheckError, OSError) as failure:

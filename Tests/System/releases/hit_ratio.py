@@ -14,7 +14,7 @@ from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
 from Tests.System.rig.resp import CheckError
 
 # Nodes, copies, and whether reads go to the primary.
-SHAPES = ((3, 3, True), (5, 2, False))
+SHAPES = {"primary": (3, 3, True), "local": (5, 2, False)}
 KEY_COUNT = 200_000
 ZIPF_EXPONENT = 0.9
 VALUE_BYTE_COUNT = 2000
@@ -53,10 +53,11 @@ def measure(binaries: Path, shape: tuple[int, int, bool], read_count: int, seed:
 def check() -> list[str]:
     parser = program.options(__doc__, 900_000, "reads of each cluster")
     baseline.add_option(parser)
+    parser.add_argument("--reads", choices=SHAPES, help="only the cluster with such reads (default: both)")
     options = parser.parse_args()
     old_binaries = options.baseline or baseline.build()
     findings = []
-    for shape in SHAPES:
+    for shape in [SHAPES[options.reads]] if options.reads else SHAPES.values():
         old = measure(old_binaries, shape, options.operations, options.seed)
         new = measure(options.binaries, shape, options.operations, options.seed)
         line = f"{shape[0]} nodes, {shape[1]} copies: {old:.2f} % before, {new:.2f} % now ({new - old:+.2f})"
