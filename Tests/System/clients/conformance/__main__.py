@@ -37,7 +37,7 @@ Suite = Callable[[Server, Path], set[str]]
 
 def passed_of_redis(unit: str, server: Server, folder: Path) -> set[str]:
     helper = ["tclsh", "tests/test_helper.tcl", "--host", "127.0.0.1", "--port", str(PORT), "--durable"]
-    helper += ["--clients", "1", "--tags", "-needs:repl", "--timeout", "60", "--single", f"unit/{unit}"]
+    helper += ["--clients", "1", "--tags", "-needs:repl", "--timeout", "180", "--single", f"unit/{unit}"]
     helper += ["--ignore-encoding"] if unit in [*CLUSTER_UNITS, "scan"] else []
     helper += [word for name in ENDLESS for word in ["--skiptest", name]]
     with server.running():

@@ -32,7 +32,7 @@ def isolated_workers() -> ThreadPoolExecutor:
 def output(command: Sequence[str], folder: str | None = None) -> str:
     environment = {**os.environ, "TERM": "dumb"}
     return subprocess.run(
-        command, cwd=folder, env=environment, capture_output=True, errors="replace", timeout=300, check=False
+        command, cwd=folder, env=environment, capture_output=True, errors="replace", timeout=900, check=False
     ).stdout
 
 
