@@ -39,7 +39,19 @@ struct InvalidationTests {
         #expect(late == [false, true])
     }
 
-    @Test("The invalidation for another write waits no longer than the answer, or the next sweep")
+    @Test("A sweep between an echo and its answer does not report the write")
+    func echoInSweep() {
+        var echoes = WriteEchoes()
+        echoes.beginWrite(of: 1)
+        _ = echoes.admits(change(5))
+
+        let swept = echoes.age()
+        let released = echoes.endWrite(of: 1, as: version(5))
+
+        #expect(swept.isEmpty && released == nil)
+    }
+
+    @Test("The invalidation for another write waits no longer than the answer, or the second sweep")
     func otherWrite() {
         var echoes = WriteEchoes()
         echoes.beginWrite(of: 1)
@@ -47,7 +59,9 @@ struct InvalidationTests {
         let answered = echoes.endWrite(of: 1, as: version(5))
         echoes.beginWrite(of: 1)
         _ = echoes.admits(change(7))
-        let swept = echoes.age()
+        var swept = echoes.age()
+        echoes.beginWrite(of: 1)
+        swept += echoes.age()
 
         #expect(answered == change(6))
         #expect(swept == [change(7)])

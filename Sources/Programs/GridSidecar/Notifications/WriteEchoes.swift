@@ -17,6 +17,8 @@ struct WriteEchoes: Sendable {
         var acknowledged: Version?
         /// The latest version whose invalidation waits.
         var held: Version?
+        /// Whether an invalidation has waited since the previous sweep.
+        var isOverdue = false
         var isOld = false
 
         func isEcho(_ version: Version) -> Bool { acknowledged.map { version <= $0 } ?? false }
@@ -38,7 +40,9 @@ struct WriteEchoes: Sendable {
         defer { keys[hash] = key }
         key.pendingCount = max(0, key.pendingCount - 1)
         if let version, !key.isEcho(version) { key.acknowledged = version }
-        guard key.pendingCount == 0, let held = key.held.take(), !key.isEcho(held) else { return nil }
+        guard key.pendingCount == 0 else { return nil }
+        key.isOverdue = false
+        guard let held = key.held.take(), !key.isEcho(held) else { return nil }
         return Change(hash: hash, version: held)
     }
 
@@ -50,13 +54,20 @@ struct WriteEchoes: Sendable {
         return key.pendingCount == 0
     }
 
-    /// Returns all held invalidations, and drops the keys that were not written since the previous call.
+    /// Returns the invalidations that were held at the previous call already, and drops the keys that were not written since.
+    ///
+    /// A younger one may be an echo whose answer is about to arrive.
     mutating func age() -> [Change] {
-        let waiting = keys.compactMap { hash, key in
-            key.held.flatMap { key.isEcho($0) ? nil : Change(hash: hash, version: $0) }
+        let waiting = keys.compactMap { hash, key -> Change? in
+            guard key.isOverdue || key.isOld, let held = key.held, !key.isEcho(held) else { return nil }
+            return Change(hash: hash, version: held)
         }
         keys = keys.compactMapValues { key in
-            key.isOld ? nil : Key(pendingCount: key.pendingCount, acknowledged: key.acknowledged, isOld: true)
+            guard !key.isOld else { return nil }
+            var key = key
+            if key.isOverdue { key.held = nil }
+            (key.isOverdue, key.isOld) = (key.held != nil, true)
+            return key
         }
         return waiting
     }
